@@ -109,8 +109,9 @@ struct Hooks {
   // The caller then stores the job's state and the run.
   Result<void> (*run_opening)(Txn& txn, const store::JobDefinition& definition,
                               store::JobState* state, store::OpenGroup* run) = nullptr;
+  // Sets `must_wait` if the retry has to pass may_take_slot() even without a pool.
   Result<void> (*run_retrying)(Txn& txn, const store::JobDefinition& definition,
-                               store::OpenGroup* run) = nullptr;
+                               store::OpenGroup* run, bool* must_wait) = nullptr;
   // For records of any run that ends, before the job's state is stored.
   Result<void> (*run_closed)(Txn& txn, const EndedRun& ended) = nullptr;
   // For what follows from it. Not called for a run that is skipped, or ended by a restore.

@@ -9,6 +9,7 @@
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/facts.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -80,12 +81,24 @@ class StepSweep {
     if (verdict.phase != StepPhase::Blocked)
       return was_blocked ? show_blocked(txn_, pipeline_.run(), graph_[id].job(), "")
                          : Result<void>();
-    DK_ASSIGN(const bool is_doubtful, may_have_run_elsewhere(pipeline_, id, change_.now));
-    if (is_doubtful || pipeline_.run().stop() == PipelineRun::RESTORED)
-      DK_TRY(pipeline_.doubt_block(id, change_.now));
+    DK_ASSIGN(const bool is_doubtful, is_block_doubtful(id, verdict.parent));
+    if (is_doubtful) DK_TRY(pipeline_.doubt_block(id, change_.now));
     DK_ASSIGN(const auto step, pipeline_.step(id));
     if (!was_blocked) DK_TRY(record_unstarted_step(txn_, pipeline_.run(), step, change_.now));
     return show_blocked(txn_, pipeline_.run(), step.job(), step.blocked_by());
+  }
+
+  // Whether servers that are now lost can have run the step that `parent` has just blocked.
+  Result<bool> is_block_doubtful(StepId id, StepId parent) const {
+    if (pipeline_.run().stop() == PipelineRun::RESTORED) return true;
+    DK_ASSIGN(const bool is_in_lost_region, may_have_run_elsewhere(pipeline_, id, change_.now));
+    DK_ASSIGN(const ClusterVersion version, txn_.cluster_version());
+    if (is_in_lost_region || version < kUnreportedStepsVersion) return is_in_lost_region;
+    DK_ASSIGN(const auto above, pipeline_.step(parent));
+    if (pipeline_.phase(parent) != StepPhase::Blocked &&
+        above.reason() != store::LedgerRow::RESTORED)
+      return false;
+    return pipeline_.is_uncertain(parent);
   }
 
   Result<void> trigger_requested(StepId id) {

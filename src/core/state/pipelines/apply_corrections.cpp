@@ -4,6 +4,7 @@
 
 #include "core/state/features.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/late_outcome.h"
 #include "core/state/runs/open_run.h"
@@ -57,6 +58,8 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   DK_ASSIGN(auto step, pipeline->step(*id));
   const std::int64_t deciding = step.open_runs() > 0 ? step.deciding_group() : step.group();
   if (deciding != lost.group() || !step.marked_by().empty()) return {};
+  DK_ASSIGN(const bool is_outdated, is_outdated_cleanup(*pipeline, *id, lost.group()));
+  if (is_outdated) return {};
   DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), result.uid(), lost.group()));
   const bool is_success = outcome == store::RunSummary::SUCCESS;
   // With several failed runs, this result does not speak for the others.

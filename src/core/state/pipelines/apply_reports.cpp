@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/run_order.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
@@ -117,7 +118,8 @@ class ReportedSteps {
     const bool has_trigger = step.open_runs() > 0 && (is_counted || step.group() == 0);
     if (!has_trigger && (!graph_.is_repeating(id) || !is_running(pipeline_.run())))
       forget_recalled_trigger(txn_, reported.uid, reported.root, reported.group);
-    if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() ||
+    DK_ASSIGN(const bool is_too_early, is_outdated_cleanup(pipeline_, id, reported.group));
+    if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() || is_too_early ||
         (has_succeeded && !is_counted && !graph_.is_repeating(id)) || (!is_success && is_outdated))
       return false;
     DK_TRY(use_trigger(reported, &step));

@@ -5,6 +5,7 @@
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/reasons.h"
@@ -257,8 +258,10 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   return save_and_advance(txn, &*pipeline, now, run->has_root() ? std::nullopt : id);
 }
 
-// A run can be recalled before the results of its parents have arrived.
-Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run) {
+Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run,
+                        bool* must_wait) {
+  DK_ASSIGN(*must_wait, was_run_passed(txn.batch(), definition, *run));
+  // A run can be recalled before the results of its parents have arrived.
   if (!run->is_recalled() || !run->has_step()) return {};
   DK_ASSIGN(const bool is_current, has_graphs(txn));
   if (!is_current) return version9::receive_values(txn, definition, run);

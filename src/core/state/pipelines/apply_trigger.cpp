@@ -45,10 +45,22 @@ NewRun triggered_run(const store::DependentRunCommand& command, const Trigger& t
   return run;
 }
 
+bool is_skipped_as_passed(const StartRequest& request, LedgerRow::Reason reason) {
+  return reason == LedgerRow::RESTORED && request.was_passed && !request.is_recalled;
+}
+
 Result<void> skip_trigger(Txn& txn, const Trigger& trigger, const std::string& job,
                           LedgerRow::Reason reason) {
-  return trigger.root ? skip_step(txn, *trigger.root, job, reason, trigger.request.now)
-                      : Result<void>();
+  if (!trigger.root) return {};
+  DK_TRY(skip_step(txn, *trigger.root, job, reason, trigger.request.now));
+  if (!is_skipped_as_passed(trigger.request, reason)) return {};
+  // No launch is known, so reports can still show that there was none; see is_unreported().
+  const std::string key = step_key(*trigger.root, job);
+  DK_ASSIGN(auto step, txn.read<store::PipelineStep>(key));
+  if (step.group() != 0 || step.reason() != reason) return {};
+  step.clear_finished_at();
+  txn.put(key, step);
+  return {};
 }
 
 // Records a run that does not start now. A run that has its record from the lost servers or for its
@@ -62,7 +74,7 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   const bool had_turn = request.turn_ticket != 0;
   const bool is_unreported_step =
       (reason == LedgerRow::FAILOVER && request.kind != RunKind::Queued) ||
-      (reason == LedgerRow::RESTORED && request.was_passed && !request.is_recalled);
+      is_skipped_as_passed(request, reason);
   const bool is_reported =
       (!may_have_run(reason) || is_unreported_step) && !(had_turn && is_queued);
   if (!is_queued && !lacks_node(reason)) DK_TRY(skip_trigger(txn, trigger, state.name(), reason));
@@ -77,8 +89,10 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   if (is_reported && trigger.pipeline && !is_queued && !has_ledger_row && !lacks_node(reason))
     DK_TRY(record_unstarted_step(txn, trigger.pipeline->run(), skipped_step(state.name(), reason),
                                  request.now));
-  if (had_turn && (!is_queued || waits_for_active_run(definition, state)))
-    DK_TRY(give_turns(txn, definition, &state));
+  if (had_turn) {
+    DK_ASSIGN(const bool frees_turn, is_queued ? is_passed_in_queue(txn, definition, state) : true);
+    if (frees_turn) DK_TRY(give_turns(txn, definition, &state));
+  }
   txn.put_state(definition, &state);
   const Instant due = request.kind == RunKind::Queued ? request.time : Instant();
   if (is_reported) txn.publish(InstantsSkipped{state.uid(), state.name(), reason, 1, due, due});

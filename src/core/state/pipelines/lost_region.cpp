@@ -110,8 +110,9 @@ Result<void> claim_by_parents(const StepChange& change, Pipeline* pipeline) {
 
 Result<void> claim_by_request(const StepChange& change, Pipeline* pipeline) {
   DK_ASSERT(!is_untriggered(pipeline->phase(change.id)));
-  DK_ASSIGN(const auto takeover, find_unreported_takeover(*pipeline, change.now));
-  return takeover ? set_claim(change, true, pipeline) : Result<void>();
+  DK_ASSIGN(const auto cluster, read_cluster(pipeline->reader()));
+  if (cluster_version_of(cluster) < kUnreportedStepsVersion) return {};
+  return set_claim(change, true, pipeline);
 }
 
 Result<void> claim_by_result(const StepChange& change, std::int64_t run, Pipeline* pipeline) {

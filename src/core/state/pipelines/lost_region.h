@@ -23,6 +23,7 @@ struct StepChange {
 
 // For a step that has just been triggered, or has got an outcome without a run.
 Result<void> claim_by_parents(const StepChange& change, Pipeline* pipeline);
+// Also without a takeover, because the claim tells was_step_passed() that a user has asked for it.
 Result<void> claim_by_request(const StepChange& change, Pipeline* pipeline);
 // For a step whose run has just ended.
 Result<void> claim_by_result(const StepChange& change, std::int64_t run, Pipeline* pipeline);

@@ -50,7 +50,8 @@ Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed
 // children. The caller writes the state and the run.
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                         store::OpenGroup* run);
-Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run);
+Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run,
+                        bool* must_wait);
 Result<void> end_step(Txn& txn, const EndedRun& ended);
 // The job was triggered, but does not run.
 Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job,

@@ -1,13 +1,10 @@
 #include "core/state/pipelines/trigger.h"
 
-#include <algorithm>
-#include <vector>
-
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/step_context.h"
-#include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -15,32 +12,6 @@
 
 namespace dkron::state {
 namespace {
-
-// Whether the servers that a recovery lost had launched a step that waits for this one. They have
-// then run this one too, or decided not to. After a resume, such a step can be from before that.
-Result<bool> was_passed_by_lost_servers(const Pipeline& pipeline, StepId id) {
-  const store::PipelineRun& run = pipeline.run();
-  const PipelineGraph& graph = pipeline.graph();
-  if (graph.children(id).empty() || run.revision() > 0 || run.is_adopted()) return false;
-  DK_ASSIGN(const Instant lost_until, find_lost_history_end(pipeline.reader()));
-  if (Instant::from_unix_nanos(run.root().group()) > lost_until) return false;
-  const std::vector<bool> is_below = graph.steps_from(id);
-  std::vector<bool> waits(graph.size());
-  // A child of a repeating step can have followed an earlier run of it.
-  waits[id] = !graph.is_repeating(id);
-  for (StepId other = id + 1; other < graph.size(); ++other) {
-    if (!is_below[other]) continue;
-    const auto& parents = graph[other].parents();
-    const auto is_waiting = [&waits](StepId parent) -> bool { return waits[parent]; };
-    waits[other] = graph.is_finally(other) ||
-                   (graph[other].needs_any() ? std::ranges::all_of(parents, is_waiting)
-                                             : std::ranges::any_of(parents, is_waiting));
-    if (!waits[other] || is_untriggered(pipeline.phase(other))) continue;
-    DK_ASSIGN(const auto step, pipeline.step(other));
-    if (step.group() != 0) return true;
-  }
-  return false;
-}
 
 // Whether an earlier pipeline run is to pass the step first. A run that keeps no order itself
 // yields only to a catch-up that is already waiting there.
@@ -86,7 +57,7 @@ Result<void> add_pipeline_facts(const store::Reader& reader, const Pipeline& pip
   if (is_canceled(run) && !graph.is_cleanup(id)) request->withdrawal = Withdrawal::PipelineCanceled;
   request->is_catching_up = keeps_order || graph.is_finally(id);
   DK_ASSIGN(request->is_unreported, may_have_run_elsewhere(pipeline, id, request->now));
-  DK_ASSIGN(request->was_passed, was_passed_by_lost_servers(pipeline, id));
+  DK_ASSIGN(request->was_passed, was_step_passed(pipeline, id));
   // Other runs wait for one that has its turn, so it must not wait for them.
   if (request->turn_ticket != 0 || graph.is_finally(id)) return {};
   DK_ASSIGN(const auto job,

@@ -63,9 +63,11 @@ struct EndingWait {
     const LedgerRow::Reason reason = verdict.reason;
     if (!is_automatic(run) && !may_have_run(reason))
       return drop(reason, "the run did not start: " + std::string(verdict.cause));
-    if (!is_automatic(run) || !is_unstarted(run))
-      return drop(reason,
-                  "the run may have started in the lost region, so it was not started here");
+    if (!is_automatic(run) || !is_unstarted(run)) {
+      const std::string where =
+          reason == LedgerRow::RESTORED ? "on the lost servers" : "in the lost region";
+      return drop(reason, "the run may have started " + where + ", so it was not started here");
+    }
     if (is_superseded(reason) && is_scheduled(run))
       *state.mutable_last_missed() = run.scheduled_at();
     if (is_past_deadline(reason)) remember_missed(run.scheduled_at(), &state);

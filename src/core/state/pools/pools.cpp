@@ -1,5 +1,6 @@
 #include "core/state/pools/pools.h"
 
+#include "core/state/pipelines/run_order.h"
 #include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
@@ -43,7 +44,8 @@ Result<SlotUsage> read_slot_usage(const store::Reader& reader) {
 Result<Verdict> may_take_slot(const store::Reader& reader, const store::JobDefinition& definition,
                               const store::JobState& state, const store::OpenGroup& run,
                               const store::Target& target, Instant now) {
-  const StartRequest request = slot_request(run, target, now);
+  StartRequest request = slot_request(run, target, now);
+  DK_ASSIGN(request.was_passed, was_run_passed(reader, definition, run));
   DK_ASSIGN(auto facts, read_start_facts(reader, definition, state, request));
   if (!target.pool().empty()) {
     DK_ASSIGN(const auto pool, find_pool(reader, target.pool()));

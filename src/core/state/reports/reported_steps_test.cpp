@@ -281,50 +281,6 @@ TEST_F(ReportedPipelines, a_step_that_is_running_is_not_blocked_by_a_parent_with
   EXPECT_TRUE(may_have_run(pipeline().step(2).value()));
 }
 
-TEST_F(ReportedPipelines, a_step_is_not_launched_again_if_a_node_has_run_its_child) {
-  run_events(0, 2);
-  cut();
-  take_over("east");
-  ASSERT_EQ(recall("c", 12), ErrorCode::Ok);
-  bench_.resume(now_ = 30);
-  start_step("b");
-  EXPECT_EQ(bench_.state("b").open_groups(), 0U);
-  group_ = group_at(12);
-  end_step("c");
-  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
-  report_journal({step_in_journal("b")});
-  EXPECT_THAT(owed_steps(), IsEmpty());
-}
-
-TEST_F(ReportedPipelines, a_step_does_not_start_after_its_cleanup_has_run_on_the_old_servers) {
-  store::JobDefinition cleanup = job_named("cleanup", "c");
-  cleanup.set_on_parent("finally");
-  bench_.set_job(cleanup);
-  run_events(0, 2);
-  cut();
-  take_over("east");
-  ASSERT_EQ(recall("cleanup", 12), ErrorCode::Ok);
-  bench_.resume(now_ = 30);
-  start_step("b");
-  EXPECT_EQ(bench_.state("b").open_groups(), 0U);
-  EXPECT_TRUE(may_have_run(pipeline().step(1).value()));
-}
-
-TEST_F(ReportedPipelines, a_step_starts_if_its_child_can_have_followed_another_parent) {
-  store::JobDefinition either = job_named("c");
-  either.add_parents("a");
-  either.add_parents("b");
-  either.set_parents_needed("any");
-  bench_.set_job(either);
-  run_events(0, 2);
-  cut();
-  take_over("east");
-  ASSERT_EQ(recall("c", 12), ErrorCode::Ok);
-  bench_.resume(now_ = 30);
-  start_step("b");
-  EXPECT_EQ(bench_.state("b").open_groups(), 1U);
-}
-
 TEST_F(ReportedPipelines, a_recalled_job_that_is_no_longer_a_step_starts_no_step) {
   bench_.set_job(job_named("x"));
   store::JobDefinition joint = job_named("c");

@@ -297,10 +297,11 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
     }
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
     target.set_fence(fence);
-    DK_TRY(call_hooks(&Hooks::run_retrying, txn, definition, &*group));
+    bool must_wait = false;
+    DK_TRY(call_hooks(&Hooks::run_retrying, txn, definition, &*group, &must_wait));
     target.clear_pool();
     DK_ASSIGN(const bool waits,
-              needs_slot(txn, definition, command.has_limited_node() || awaits_node));
+              needs_slot(txn, definition, command.has_limited_node() || awaits_node || must_wait));
     if (waits) {
       const Instant admitted_at = admission_time(*group, target);
       set_time(target.mutable_admitted_at(), admitted_at);

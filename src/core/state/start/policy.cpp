@@ -236,7 +236,7 @@ constexpr std::array kObstacles{
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_passed_step, LedgerRow::RESTORED, "a later step ran before a recovery", "",
         {kGo,      kGo,     kSkip11,  kGo,     kGo,     kGo,     kGo,     kSkip11},
-        {kGo,      kGo,     kGo,      kGo,     kGo}},
+        {kSkip11,  kSkip11, kSkip11,  kSkip11, kSkip11}},
     Obstacle{is_withdrawn<Withdrawal::BackfillCanceled>, LedgerRow::NONE,
              "its backfill was canceled", "",
         {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kSkip},
