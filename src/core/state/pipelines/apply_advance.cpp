@@ -8,6 +8,7 @@
 
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/run_order.h"
 #include "core/state/runs/rules.h"
 #include "core/state/start/facts.h"
 #include "domain/model/rows.h"
@@ -94,6 +95,8 @@ class StepSweep {
     DK_ASSIGN(const bool is_in_lost_region, may_have_run_elsewhere(pipeline_, id, change_.now));
     DK_ASSIGN(const ClusterVersion version, txn_.cluster_version());
     if (is_in_lost_region || version < kUnreportedStepsVersion) return is_in_lost_region;
+    if (pipeline_.phase(parent) == StepPhase::Failed)
+      return was_lost_step_passed(pipeline_, parent);
     DK_ASSIGN(const auto above, pipeline_.step(parent));
     if (pipeline_.phase(parent) != StepPhase::Blocked &&
         above.reason() != store::LedgerRow::RESTORED)

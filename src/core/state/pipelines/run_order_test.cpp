@@ -19,7 +19,7 @@ class RunOrder : public ReportedPipelines {
     ASSERT_EQ(recall(job, 14), ErrorCode::Ok);
     bench_.resume(now_ = 30);
   }
-  void end_recalled(const std::string& job, std::int64_t second = 14) {
+  void end_run_of(const std::string& job, std::int64_t second = 14) {
     group_ = group_at(second);
     end_step(job);
   }
@@ -54,7 +54,7 @@ TEST_F(RunOrder, a_step_is_not_launched_again_if_a_node_has_run_its_child) {
   recover_with(2, "c");
   start_step("b");
   EXPECT_FALSE(is_open("b"));
-  end_recalled("c");
+  end_run_of("c");
   EXPECT_THAT(owed_steps(), testing::ElementsAre("b may_have_run"));
   report_journal({step_in_journal("b")});
   EXPECT_THAT(owed_steps(), testing::IsEmpty());
@@ -63,7 +63,7 @@ TEST_F(RunOrder, a_step_is_not_launched_again_if_a_node_has_run_its_child) {
 TEST_F(RunOrder, a_user_can_resume_a_step_that_was_passed) {
   recover_with(2, "c");
   start_step("b");
-  end_recalled("c");
+  end_run_of("c");
   resume_with("b", true);
   start_step("b");
   EXPECT_TRUE(is_open("b"));
@@ -95,7 +95,7 @@ TEST_F(RunOrder, the_late_recall_of_a_passed_step_does_not_repeat_the_next_one) 
   recover_with(2, "d");
   start_step("b");
   ASSERT_EQ(recall("b", 11), ErrorCode::Ok);
-  end_recalled("b", 11);
+  end_run_of("b", 11);
   if (!triggered().empty()) start_step("c");
   EXPECT_FALSE(is_open("c"));
   EXPECT_TRUE(pipeline().is_uncertain(pipeline().graph().find("c").value()).value());
@@ -120,6 +120,65 @@ TEST_F(RunOrder, a_passed_root_is_not_retried) {
   admit("a", 10, 2);
   EXPECT_FALSE(is_open("a"));
   EXPECT_TRUE(may_have_run(step_of("a")));
+}
+
+TEST_F(RunOrder, the_loss_of_a_passed_step_starts_no_rollback_and_leaves_its_children_in_doubt) {
+  add_step("rollback", "b", "failure");
+  add_step("d", "b", "");
+  recover_with(3, "c");
+  lose_step("b", group_at(11));
+  start_step("rollback");
+  EXPECT_FALSE(is_open("rollback"));
+  EXPECT_TRUE(pipeline().is_uncertain(pipeline().graph().find("d").value()).value());
+}
+
+TEST_F(RunOrder, every_handler_of_a_step_that_is_lost_in_a_recovery_starts) {
+  add_step("alarm", "b", "failure");
+  add_step("rollback", "b", "failure");
+  run_events(0, 3);
+  cut();
+  take_over("east");
+  bench_.resume(now_ = 30);
+  lose_step("b", group_at(11));
+  start_step("alarm");
+  start_step("rollback");
+  EXPECT_TRUE(is_open("rollback"));
+}
+
+TEST_F(RunOrder, a_resumed_step_gets_its_slot_although_its_handlers_have_gone_on) {
+  store::JobDefinition placed = job_named("b", "a");
+  placed.set_placement("sticky");
+  bench_.set_job(placed);
+  add_step("handler", "b", "failure");
+  add_step("next", "handler", "");
+  run_events(0, 3);
+  admit("b", 11, 1);
+  end_step("b", false);
+  start_step("handler");
+  resume_with("b");
+  start_step("b");
+  end_run_of("handler", 12);
+  start_step("next");
+  cut();
+  take_over("east");
+  bench_.resume(now_ = 30);
+  admit("b", 13, 1);
+  EXPECT_TRUE(is_open("b"));
+}
+
+TEST_F(RunOrder, a_reported_cleanup_does_not_count_for_a_step_resumed_since_the_recovery) {
+  add_step("d", "c", "finally");
+  run_events(0, 2);
+  cut();
+  take_over("east");
+  model::KnownRun failure = step_in_journal("b");
+  failure.success = false;
+  report_journal({failure});
+  resume_with("b", true);
+  model::KnownRun cleanup = step_in_journal("d");
+  cleanup.has_values = false;
+  report_journal({cleanup});
+  EXPECT_TRUE(is_untriggered(pipeline().phase(pipeline().graph().find("d").value())));
 }
 
 TEST_F(RunOrder, a_resumed_step_starts_although_its_failure_handler_has_run) {
