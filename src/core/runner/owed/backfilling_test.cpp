@@ -147,6 +147,32 @@ TEST_F(BackfillingOwed, a_hung_run_that_was_canceled_does_not_keep_a_backfill_wa
   EXPECT_THAT(dispatched(), testing::ElementsAre(10, 20));
 }
 
+TEST_F(BackfillingOwed, times_behind_a_hung_backfill_of_the_root_alone_are_owed) {
+  latest("max_active_runs: 1");
+  step("b", "a");
+  pass_until(10);
+  end("ab");
+  backfill_time(10);
+  pass_until(100);
+  EXPECT_THAT(owed(), testing::EndsWith("missed"));
+}
+
+TEST_F(BackfillingOwed, the_steps_stay_owed_if_the_root_is_enabled_during_its_backfill) {
+  each("stop_on_failure: true");
+  step("b", "a");
+  pass_until(10);
+  fail("a");
+  change_owed("action: DISMISS");
+  pass_until(25);
+  backfill_time(20, "missed_only: true");
+  toggle("a");
+  pass_second();
+  end("a");
+  EXPECT_EQ(owed(), "20+1 missed");
+  finish_owed();
+  EXPECT_EQ(started(), "aab");
+}
+
 TEST_F(BackfillingOwed, the_default_of_a_root_that_failed_alone_stays_a_default) {
   each("inputs <key: 'K' value <default_value: 'root'>>");
   step("b", "a", "inputs <key: 'K' value <default_value: 'own'>>");

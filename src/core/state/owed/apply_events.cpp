@@ -208,7 +208,7 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
 }  // namespace
 
 // The steps that stay owed after this run will need its values.
-Result<void> note_opening_run(Txn&, const store::JobDefinition&, store::JobState* state,
+Result<void> note_opening_run(Txn& txn, const store::JobDefinition&, store::JobState* state,
                               store::OpenGroup* run) {
   if (!may_owe(*state) || run->kind() != store::OpenGroup::BACKFILL || run->has_root() ||
       run->has_step() || state->dependent_jobs().empty())
@@ -216,7 +216,10 @@ Result<void> note_opening_run(Txn&, const store::JobDefinition&, store::JobState
   run->mutable_step()->set_is_detached(true);
   run->mutable_step()->set_has_children(true);
   *run->mutable_step()->mutable_scheduled_at() = run->scheduled_at();
-  return {};
+  // The leader may list the times around this one before the run ends.
+  return OwedList::edit_later(txn, state->uid(), [time = run->scheduled_at()](OwedList& list) {
+    return list_time_early(list, time);
+  });
 }
 
 Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {

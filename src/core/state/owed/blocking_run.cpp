@@ -74,13 +74,15 @@ Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader
       run.id = static_cast<std::int64_t>(store::keys::read_u64(key.substr(rows.size())));
       return false;
     }));
-  } else {
-    DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(run.uid),
-                                         [&run](std::string_view, const store::OpenGroup& oldest) {
-                                           run.id = oldest.group();
-                                           return false;
-                                         }));
   }
+  // A backfill of the root alone has no pipeline run, but counts for max_active_runs too.
+  const auto take_if_older = [&run](std::string_view, const store::OpenGroup& oldest) {
+    if (run.id != 0 && run.id <= oldest.group()) return false;
+    run.id = oldest.group();
+    run.is_pipeline = false;
+    return false;
+  };
+  DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(run.uid), take_if_older));
   if (run.id == 0 || run.id > index_time(model::get_time(entry.changed_at()))) return std::nullopt;
   return std::optional(std::move(run));
 }
