@@ -93,6 +93,28 @@ TEST_F(ClosingOwed, a_replaced_step_that_succeeded_is_finished_if_nothing_follow
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, a_held_child_of_a_replaced_run_stays_owed_when_its_sibling_is_finished) {
+  each("concurrency: 'replace'");
+  step("b", "a");
+  step("c", "a");
+  step("d", "c");
+  pass_until(10);
+  const std::int64_t replaced = open_runs("a").at(0).group();
+  pass_until(20);
+  report("a", replaced, "success: true");
+  end("abcd");
+  hold("c");
+  finish_owed();
+  end("b");
+  ASSERT_EQ(entries().size(), 1U);
+  EXPECT_EQ(entries().front().step(), "c");
+  release("c");
+  finish_owed();
+  end("cd");
+  EXPECT_EQ(started(), "aabcdbcd");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(ClosingOwed, a_late_success_of_a_replaced_run_leaves_its_child_owed) {
   each("concurrency: 'replace'");
   step("b", "a");

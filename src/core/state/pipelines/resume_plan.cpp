@@ -16,6 +16,7 @@ namespace dkron::state {
 namespace {
 
 constexpr ClusterVersion kRepeatedCleanupVersion = 11;
+constexpr ClusterVersion kUndoneChildrenVersion = 11;
 
 // Empty unless a backfill or a restart has taken the run's scheduled time without a pipeline run.
 Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline,
@@ -194,7 +195,20 @@ class StepReopener {
       return ignore_affected_parents(id);
     }
     DK_ASSIGN(const bool is_needed, is_allowed_by_parents(id));
-    return is_needed ? start(id) : follow(id);
+    return is_needed ? start_or_keep_undone(id) : follow(id);
+  }
+
+  // For a step that was not needed until now. If it cannot start, the run must not succeed.
+  Result<void> start_or_keep_undone(StepId id) {
+    DK_TRY(start(id));
+    DK_ASSIGN(const auto cluster, read_cluster(reader_));
+    if (pipeline_.phase(id) != StepPhase::NotNeeded ||
+        cluster_version_of(cluster) < kUndoneChildrenVersion)
+      return {};
+    store::PipelineStep step = skipped_step(graph_[id].job(), store::LedgerRow::BLOCKED);
+    step.set_uid(graph_[id].uid());
+    step.set_never_started(true);
+    return pipeline_.put(id, std::move(step));
   }
 
   // A step that is in doubt only because its parent was, such as a rollback, is cleared with it.
