@@ -111,7 +111,7 @@ void Launcher::stop() {
   overload_.clear();
   loading_.clear();
   is_overloaded_ = false;
-  uncommitted_.clear();
+  uncommitted_ = {};
   cache_.clear();
 }
 
@@ -146,9 +146,6 @@ void Launcher::on_change(const state::SchedulerChanged& change) {
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   if (pauses_.has_pause() || !timetable_.is_running()) return;
-  // Jobs that are read together are launched together, and so in the order of their times.
-  boost::unordered::erase_if(
-      cache_, [](const auto& entry) { return !entry.second.job->concurrency_key.empty(); });
   // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
   timetable_.restart();
 }
@@ -201,7 +198,7 @@ void Launcher::on_due(const std::vector<std::uint64_t>& uids) {
 void Launcher::give_turns() {
   const std::size_t in_flight = due_.taken() - std::min(due_.taken(), admission_.held());
   const auto uids = due_.take(kJobsInFlight - std::min(in_flight, kJobsInFlight));
-  launch(uids);
+  launch_together(uids);
   watch_backlog();
   expect_turns(uids.empty() ? kRoomPause : Duration(0));
 }
@@ -223,6 +220,11 @@ void Launcher::put_off(std::uint64_t uid, Instant until) {
   due_.remove(uid);
   excused_.insert(uid);
   timetable_.postpone(uid, until);
+}
+
+void Launcher::launch_together(const std::vector<std::uint64_t>& uids) {
+  evict_keyed_jobs(uids, services_.index, services_.clock.wall() - kBriefBacklog, &cache_);
+  launch(uids);
 }
 
 void Launcher::launch(const std::vector<std::uint64_t>& uids) {
@@ -368,6 +370,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
       commands->push_back(state::make_command(state::Kind::Launch, command));
       admission_.reserve(targets);
       entry.targets = targets;
+      entry.concurrency_key = planned.job->concurrency_key;
       entry.time = step.first;
       entry.proposed_at = now;
       entry.excuses_next = (is_excused || was_missed) && !step.next.is_zero() && step.next <= now;
@@ -494,9 +497,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
     if (uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
-    for (const Pending& p : pending) {
-      if (uncommitted_.empty() || uncommitted_.back() != p.uid) uncommitted_.push_back(p.uid);
-    }
+    for (const Pending& p : pending) uncommitted_.add(p.uid, p.concurrency_key);
     return;
   }
   if (std::exchange(failure_logged_, false))
@@ -520,7 +521,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
     }
   }
   retry_alarm_.cancel();
-  for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);
+  for (const std::uint64_t uid : uncommitted_.take_all()) arm(uid);
   expect_turns(Duration(0));
 }
 
@@ -534,11 +535,8 @@ void Launcher::watch_overload(const Pending& committed, Instant now) {
 // its job is overdue, and a disk may be full for hours.
 void Launcher::try_again() {
   const std::uint64_t before = proposals_;
-  while (!uncommitted_.empty() && proposals_ == before && loading_.empty()) {
-    const std::uint64_t uid = uncommitted_.front();
-    uncommitted_.pop_front();
-    launch({uid});
-  }
+  while (!uncommitted_.empty() && proposals_ == before && loading_.empty())
+    launch_together(uncommitted_.take_next());
   if (!uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
 }
 

@@ -10,7 +10,6 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -23,6 +22,7 @@
 #include "core/runner/due/overload_watch.h"
 #include "core/runner/due/read_ahead.h"
 #include "core/runner/due/timetable.h"
+#include "core/runner/due/uncommitted_jobs.h"
 #include "core/runner/engine/term.h"
 #include "core/runner/job_walk.h"
 #include "core/runner/planned_jobs.h"
@@ -107,6 +107,7 @@ class Launcher {
     Instant due{};
     std::uint32_t skipped_times = 0;
     bool excuses_next = false;  // The job is catching up, and its next time is already due.
+    std::string concurrency_key{};
   };
 
   DueQueue::LaneId lane_of(const state::JobSummary& job) const;
@@ -117,6 +118,7 @@ class Launcher {
   void watch_backlog();
   bool is_worth_caching(const state::JobSummary& job, const Planned& planned) const;
   void put_off(std::uint64_t uid, Instant until);
+  void launch_together(const std::vector<std::uint64_t>& uids);
   void launch(const std::vector<std::uint64_t>& uids);
   static void sort_by_time(std::vector<raft::Command>* commands, std::vector<Pending>* pending);
   void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
@@ -163,7 +165,7 @@ class Launcher {
   ReadAhead read_ahead_{services_, term_, cache_};
   bool is_overloaded_ = false;  // And room_alarm_ runs.
   Duration next_review_{0};
-  std::deque<std::uint64_t> uncommitted_;  // Taken, and their proposal failed; retry_alarm_ runs.
+  UncommittedJobs uncommitted_;  // Taken from due_; retry_alarm_ runs.
   std::uint64_t proposals_ = 0;
   std::size_t open_proposals_ = 0;
   Duration awaiting_outcome_since_{0};  // Steady time.

@@ -138,6 +138,25 @@ std::vector<Planned> PlanReader::read_with_facts(const std::vector<state::JobSum
   return loaded;
 }
 
+void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIndex& index,
+                      Instant overdue, PlannedJobs* cache) {
+  const auto has_key = [cache](std::uint64_t uid) {
+    const auto planned = cache->find(uid);
+    return planned != cache->end() && !planned->second.job->concurrency_key.empty();
+  };
+  const auto would_fall_behind = [&](std::uint64_t uid) {
+    const auto planned = cache->find(uid);
+    const bool needs_read =
+        planned == cache->end() || (has_key(uid) && CatchUp::applies_to(*planned->second.job));
+    state::JobSummary job;
+    return needs_read && index.find(uid, &job) && job.next <= overdue;
+  };
+  if (std::ranges::none_of(uids, has_key) || std::ranges::none_of(uids, would_fall_behind)) return;
+  for (const std::uint64_t uid : uids) {
+    if (has_key(uid)) cache->erase(uid);
+  }
+}
+
 std::optional<Instant> corrected_next(const state::JobSummary& summary, const Planned& planned) {
   const cron::Schedule& schedule = planned.schedule;
   // An edit, or a small backward clock step, can leave a time that already has an outcome.

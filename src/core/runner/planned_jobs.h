@@ -34,6 +34,12 @@ struct Planned {
 
 using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By uid.
 
+// Only jobs that are proposed together can take a concurrency key in the order of their times. So
+// if one of `uids` was due by `overdue` and has to be read first, those with a key are read with
+// it.
+void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIndex& index,
+                      Instant overdue, PlannedJobs* cache);
+
 // For worker threads.
 class PlanReader {
  public:

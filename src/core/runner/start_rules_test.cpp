@@ -113,6 +113,43 @@ TEST_F(StartRulesTest, jobs_that_share_a_key_start_oldest_first_after_a_pause) {
   EXPECT_EQ(started(), "adcba");
 }
 
+TEST_F(StartRulesTest, a_catch_up_keeps_its_place_on_the_key_after_the_machine_has_slept) {
+  save("a", kQueueOnKey + " missed_runs <policy: ALL window_ns: 60000000000>", 1, "@every 4s");
+  save("b", kQueueOnKey, 2, "@every 6s");
+  for (const std::int64_t second : {1, 2}) {
+    pass_until(second);
+    finish_last();
+  }
+  leader_.loop.pass(seconds(2));
+  leader_.clock.wall_now = at(kStart + 8);
+  pass_until(9);
+  EXPECT_EQ(started(), "aba");
+}
+
+class RefusedLaunches : public StartRulesTest, public testing::WithParamInterface<int> {
+ protected:
+  void refuse_proposals_for(Duration time) {
+    for (; time > Duration(0); time -= Launcher::kRetryPause) {
+      leader_.loop.pass(Launcher::kRetryPause);
+      while (!leader_.workers.tasks.empty()) leader_.work();
+      for (const auto& proposal : std::exchange(leader_.proposals, {}))
+        proposal.callback(fail(ErrorCode::Unavailable, "the disk is full"));
+    }
+  }
+};
+
+TEST_P(RefusedLaunches, jobs_that_share_a_key_start_oldest_first_afterwards) {
+  save("a", kQueueOnKey, 3);
+  save("b", kQueueOnKey, 2);
+  save("c", kQueueOnKey, 1);
+  refuse_proposals_for(seconds(5) + GetParam() * Launcher::kRetryPause);
+  pass_until(7);
+  for (int count = 0; count < 2; ++count) finish_last();
+  EXPECT_EQ(started(), "cba");
+}
+
+INSTANTIATE_TEST_SUITE_P(Retries, RefusedLaunches, testing::Range(0, 3));
+
 TEST_F(StartRulesTest, a_catch_up_that_follows_many_missed_times_gets_the_key_first) {
   pause();
   save("a", kQueueOnKey + " missed_runs <policy: ALL window_ns: 10000000000>", 1, "@every 1s");
