@@ -68,10 +68,7 @@ class GraphBuilder {
     DK_ASSIGN(const auto versions, list_messages<store::JobDefinition>(
                                        reader_, store::keys::versions_of(current.uid())));
     const auto found = std::find_if(versions.rbegin(), versions.rend(), has_recorded_parents);
-    if (found == versions.rend()) return current;
-    store::JobDefinition earlier = *found;
-    earlier.set_uid(current.uid());
-    return earlier;
+    return found == versions.rend() ? current : *found;
   }
 
   Result<void> read(Node* node) {
@@ -212,6 +209,18 @@ std::vector<bool> PipelineGraph::steps_from(StepId first) const {
   for (StepId id = first; id < size(); ++id) {
     if (!steps[id]) continue;
     for (const StepId child : children(id)) steps[child] = true;
+  }
+  return steps;
+}
+
+std::vector<StepId> PipelineGraph::steps_above(StepId id) const {
+  DK_ASSERT(id < size());
+  std::vector<StepId> steps;
+  std::vector<bool> is_above(id + 1);
+  for (StepId other = id + 1; other-- > 0;) {
+    if (other != id && !is_above[other]) continue;
+    if (other != id) steps.push_back(other);
+    for (const StepId parent : (*this)[other].parents()) is_above[parent] = true;
   }
   return steps;
 }

@@ -38,6 +38,8 @@ class PipelineGraph {
   const std::vector<StepId>& children(StepId id) const { return links_[id].children; }
   // By step: true for `first` and for the steps below it.
   std::vector<bool> steps_from(StepId first) const;
+  // Its parents, their parents, and so on, from the bottom up.
+  std::vector<StepId> steps_above(StepId id) const;
 
   bool is_finally(StepId id) const;
   // Whether it is a `finally` step, or only follows such steps. A cancellation spares it.

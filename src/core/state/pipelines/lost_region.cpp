@@ -58,12 +58,9 @@ Result<bool> is_claimed(const Pipeline& pipeline, StepId id, const store::Recove
 // A `finally` step waits for every step above it.
 Result<bool> is_below_claimed(const Pipeline& pipeline, StepId id,
                               const store::Recovery& takeover) {
-  std::vector<bool> is_above(id + 1);
-  for (StepId step = id + 1; step-- > 0;) {
-    if (step != id && !is_above[step]) continue;
-    DK_ASSIGN(const bool is_found, step == id ? false : is_claimed(pipeline, step, takeover));
+  for (const StepId step : pipeline.graph().steps_above(id)) {
+    DK_ASSIGN(const bool is_found, is_claimed(pipeline, step, takeover));
     if (is_found) return true;
-    for (const StepId parent : pipeline.graph()[step].parents()) is_above[parent] = true;
   }
   return false;
 }

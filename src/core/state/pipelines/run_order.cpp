@@ -42,11 +42,7 @@ struct StepsAbove {
 
 Result<StepsAbove> read_steps_above(const Pipeline& pipeline, StepId id) {
   StepsAbove above;
-  std::vector<bool> is_above(id + 1);
-  for (StepId other = id + 1; other-- > 0;) {
-    if (other != id && !is_above[other]) continue;
-    for (const StepId parent : pipeline.graph()[other].parents()) is_above[parent] = true;
-    if (other == id) continue;
+  for (const StepId other : pipeline.graph().steps_above(id)) {
     DK_ASSIGN(const auto step, pipeline.step(other));
     above.latest_run = std::max(above.latest_run, step.group());
     if (pipeline.phase(other) > StepPhase::Started) continue;

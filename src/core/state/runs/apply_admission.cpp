@@ -73,10 +73,9 @@ void stop_waiting(store::JobState* state) {
 Result<bool> is_passed_in_queue(Txn& txn, const store::JobDefinition& definition,
                                 const store::JobState& state) {
   if (waits_for_active_run(definition, state)) return true;
-  const Concurrency policy = concurrency_of(definition);
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kQueueOrderVersion || definition.concurrency_key().empty() ||
-      counts_by_node(definition) || (policy != Concurrency::Forbid && policy != Concurrency::Queue))
+      counts_by_node(definition) || !excludes_others(definition))
     return false;
   // The run of a deleted job of the same name need not have had this key.
   DK_ASSIGN(const auto deleted, find_deleted_rivals(txn.batch(), definition));

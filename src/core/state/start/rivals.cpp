@@ -9,11 +9,6 @@
 namespace dkron::state {
 namespace {
 
-bool excludes_others(const store::JobDefinition& definition) {
-  const Concurrency policy = concurrency_of(definition);
-  return policy == Concurrency::Forbid || policy == Concurrency::Queue;
-}
-
 void add_deleted_runs(const store::JobDefinition& definition, const store::DeletedRuns& deleted,
                       Taken* taken) {
   for (const store::DeletedRun& run : deleted.list()) {
@@ -73,6 +68,11 @@ Result<void> add_queued_runs(const store::Reader& reader, const RivalJob& rival,
 }
 
 }  // namespace
+
+bool excludes_others(const store::JobDefinition& definition) {
+  const Concurrency policy = concurrency_of(definition);
+  return policy == Concurrency::Forbid || policy == Concurrency::Queue;
+}
 
 Result<Rivals> read_rivals(const store::Reader& reader, const store::JobDefinition& definition,
                            const store::JobState& state) {

@@ -44,6 +44,8 @@ struct Rivals {
   bool has_open_runs = false;     // On any node.
 };
 
+// Whether its `concurrency` is `forbid` or `queue`.
+bool excludes_others(const store::JobDefinition& definition);
 // `state` may be newer than the job's row. Only `forbid` and `queue` take anything.
 Result<Rivals> read_rivals(const store::Reader& reader, const store::JobDefinition& definition,
                            const store::JobState& state);
