@@ -131,6 +131,17 @@ TEST_F(PipelineSteps, a_resume_waits_until_the_handler_of_the_failure_has_starte
   EXPECT_EQ(plan().jobs, Texts{"a"});
 }
 
+TEST_F(PipelineSteps, a_resume_also_waits_for_the_handler_of_a_failure_further_down) {
+  step("f", "a", "on_parent: 'failure'");
+  step("g", "f", "on_parent: 'always' concurrency: 'queue'");
+  run("g");
+  run("a");
+  fail("af");
+  EXPECT_EQ(plan().jobs, Texts());
+  end("g");
+  EXPECT_EQ(plan().jobs, Texts{"a"});
+}
+
 TEST_F(PipelineSteps, a_last_step_that_succeeds_while_it_is_replaced_completes_its_run) {
   step("d", "bc", "concurrency: 'replace'");
   for (int count = 0; count < 2; ++count) {

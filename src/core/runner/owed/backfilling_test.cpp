@@ -157,6 +157,35 @@ TEST_F(BackfillingOwed, times_behind_a_hung_backfill_of_the_root_alone_are_owed)
   EXPECT_THAT(owed(), testing::EndsWith("missed"));
 }
 
+TEST_F(BackfillingOwed, a_hung_step_is_noticed_although_another_job_has_the_key_at_every_time) {
+  latest("max_active_runs: 1 concurrency: 'forbid' concurrency_key: 'k'");
+  step("b", "a");
+  save("x", "concurrency: 'forbid' concurrency_key: 'k'");
+  pass_until(10);
+  end("a");
+  for (std::int64_t second = 20; second <= 100; second += 10) {
+    pass_until(second - 1);
+    run("x");
+    pass_until(second);
+    end("x");
+  }
+  EXPECT_THAT(owed(), testing::EndsWith("missed"));
+}
+
+TEST_F(BackfillingOwed, a_pipeline_run_can_be_finished_after_a_backfill_of_its_root_was_lost) {
+  each();
+  step("b", "a");
+  pass_until(10);
+  fail("a");
+  backfill_time(10);
+  end("a", "lost: true");
+  EXPECT_NE(plan().refusal, "");
+  change_owed("action: FINISH include_may_have_run: true");
+  pass_second();
+  end("ab");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(BackfillingOwed, the_steps_stay_owed_if_the_root_is_enabled_during_its_backfill) {
   each("stop_on_failure: true");
   step("b", "a");

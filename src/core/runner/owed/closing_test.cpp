@@ -108,6 +108,7 @@ TEST_F(ClosingOwed, a_held_child_of_a_replaced_run_stays_owed_when_its_sibling_i
   end("b");
   ASSERT_EQ(entries().size(), 1U);
   EXPECT_EQ(entries().front().step(), "c");
+  EXPECT_EQ(bench_.ledger("c").size(), 1U);
   release("c");
   finish_owed();
   end("cd");

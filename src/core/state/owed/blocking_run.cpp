@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/definitions/job_facts.h"
 #include "core/state/history/run_index.h"
 #include "core/state/owed/undone.h"
 #include "core/state/reasons.h"
@@ -53,21 +54,10 @@ Result<bool> is_listed_or_closed(const store::Reader& reader, std::uint64_t uid,
   return listed || was_closed(closures, time, time);
 }
 
-}  // namespace
-
-Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
-                                                     const store::JobState& job,
-                                                     const OwedEntry& entry) {
-  if (!has_trait(entry.reason(), kOverlaps)) return std::nullopt;
-  BlockingRun run{job.name(), job.uid()};
-  run.is_pipeline = entry.reason() == LedgerRow::ACTIVE_RUNS && !job.dependent_jobs().empty();
-  if (!entry.step().empty()) run.job = entry.step();
-  if (!entry.blocked_by_job().empty()) run.job = entry.blocked_by_job();
-  if (run.job != job.name()) {
-    DK_ASSIGN(const auto other,
-              read_message<store::JobDefinition>(reader, store::keys::definition(run.job)));
-    run.uid = other.uid();
-  }
+// Completes `run`, which names the job and whether its pipeline runs count. Nullopt if no run has
+// been in progress since `until`.
+Result<std::optional<BlockingRun>> find_oldest_run(const store::Reader& reader, BlockingRun run,
+                                                   std::int64_t until) {
   if (run.is_pipeline) {
     const std::string rows = active_runs_of(run.uid);
     DK_TRY(reader.scan(rows, store::keys::end_of(rows), [&](std::string_view key, auto) {
@@ -83,8 +73,35 @@ Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader
     return false;
   };
   DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(run.uid), take_if_older));
-  if (run.id == 0 || run.id > index_time(model::get_time(entry.changed_at()))) return std::nullopt;
+  if (run.id == 0 || run.id > until) return std::nullopt;
   return std::optional(std::move(run));
+}
+
+}  // namespace
+
+Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
+                                                     const store::JobState& job,
+                                                     const OwedEntry& entry) {
+  if (!has_trait(entry.reason(), kOverlaps)) return std::nullopt;
+  BlockingRun run{job.name(), job.uid()};
+  run.is_pipeline = entry.reason() == LedgerRow::ACTIVE_RUNS && !job.dependent_jobs().empty();
+  if (!entry.step().empty()) run.job = entry.step();
+  if (!entry.blocked_by_job().empty()) run.job = entry.blocked_by_job();
+  if (run.job != job.name()) {
+    DK_ASSIGN(const auto other,
+              read_message<store::JobDefinition>(reader, store::keys::definition(run.job)));
+    run.uid = other.uid();
+  }
+  const std::int64_t skipped_at = index_time(model::get_time(entry.changed_at()));
+  DK_ASSIGN(auto named, find_oldest_run(reader, std::move(run), skipped_at));
+  if (entry.reason() == LedgerRow::ACTIVE_RUNS || !entry.step().empty()) return named;
+  // A time has one reason, so short runs of other jobs can hide that max_active_runs is reached.
+  DK_ASSIGN(const auto definition,
+            read_message<store::JobDefinition>(reader, store::keys::definition(job.name())));
+  if (!is_at_active_limit(definition, job)) return named;
+  const BlockingRun any_own{job.name(), job.uid(), 0, !job.dependent_jobs().empty()};
+  DK_ASSIGN(auto own, find_oldest_run(reader, any_own, skipped_at));
+  return own && (!named || own->id < named->id) ? own : named;
 }
 
 Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now) {

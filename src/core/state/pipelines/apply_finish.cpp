@@ -106,13 +106,9 @@ Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& ver
     return pipeline->doubt_block(id, now);
   }
   // Its parents have succeeded by now, but had not when its turn came.
-  store::PipelineStep step =
-      skipped_step(pipeline->graph()[id].job(),
-                   is_doubtful ? store::LedgerRow::RESTORED : store::LedgerRow::BLOCKED);
-  step.set_uid(pipeline->graph()[id].uid());
-  step.set_never_started(!is_doubtful);
-  DK_TRY(record_unstarted_step(txn, pipeline->run(), step, now));
-  return pipeline->put(id, std::move(step));
+  DK_TRY(pipeline->skip(id, is_doubtful ? store::LedgerRow::RESTORED : store::LedgerRow::BLOCKED));
+  DK_ASSIGN(const auto step, pipeline->step(id));
+  return record_unstarted_step(txn, pipeline->run(), step, now);
 }
 
 Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,

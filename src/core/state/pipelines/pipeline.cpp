@@ -292,6 +292,14 @@ Result<void> Pipeline::put(StepId id, const Verdict& verdict) {
   return put(id, std::move(row));
 }
 
+Result<void> Pipeline::skip(StepId id, store::LedgerRow::Reason reason) {
+  DK_ASSERT(!is_open(phase(id)));
+  store::PipelineStep row = skipped_step(graph()[id].job(), reason);
+  row.set_uid(graph()[id].uid());
+  row.set_never_started(!may_have_run(row));
+  return put(id, std::move(row));
+}
+
 Result<void> Pipeline::doubt_block(StepId id, Instant now) {
   DK_ASSERT(phase(id) == StepPhase::Blocked);
   DK_ASSIGN(auto row, step(id));

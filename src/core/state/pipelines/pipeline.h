@@ -101,6 +101,8 @@ class Pipeline {
   Result<void> put(StepId id, store::PipelineStep step);
   // Gives the step the outcome Blocked or NotNeeded.
   Result<void> put(StepId id, const Verdict& verdict);
+  // Skips a step that has not been triggered.
+  Result<void> skip(StepId id, store::LedgerRow::Reason reason);
   // Notes that a blocked step may have run all the same, as known at `now`; see is_uncertain().
   Result<void> doubt_block(StepId id, Instant now);
   // Erases the row of a step that is not open.

@@ -17,10 +17,12 @@ namespace {
 
 constexpr ClusterVersion kRepeatedCleanupVersion = 11;
 constexpr ClusterVersion kUndoneChildrenVersion = 11;
+constexpr ClusterVersion kLowerHandlersVersion = 11;
+constexpr ClusterVersion kLostBackfillVersion = 11;
 
 // Empty unless a backfill or a restart has taken the run's scheduled time without a pipeline run.
 Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline,
-                                      bool names_step) {
+                                      bool names_step, bool repeats_lost_run) {
   const store::PipelineRun& run = pipeline.run();
   if (!run.has_scheduled_at()) return "";
   const std::uint64_t uid = run.root().uid();
@@ -36,7 +38,7 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
   DK_ASSIGN(const auto backfilled,
             read_message<store::BackfilledRun>(reader, store::keys::backfilled(uid, time)));
   const bool may_be_done = backfilled.result().empty() || backfilled.result() == "success" ||
-                           backfilled.no_start().lost_attempts() > 0;
+                           (backfilled.no_start().lost_attempts() > 0 && !repeats_lost_run);
   if (backfilled.group() <= std::max(root.group(), run.root().group()) || !may_be_done) return "";
   return "a backfill has run its first job for this time, without the other steps. To run those, "
          "use `dkron owed finish`, or if the time is not owed, mark the first job as done with "
@@ -63,8 +65,10 @@ Result<bool> had_different_values(const Pipeline& pipeline, StepId id) {
 // One pass over the graph, from the root down.
 class StepReopener {
  public:
-  StepReopener(const store::Reader& reader, const ResumeChoice& choice, Pipeline* pipeline)
+  StepReopener(const store::Reader& reader, ClusterVersion version, const ResumeChoice& choice,
+               Pipeline* pipeline)
       : reader_(reader),
+        version_(version),
         choice_(choice),
         pipeline_(*pipeline),
         graph_(pipeline->graph()),
@@ -101,6 +105,7 @@ class StepReopener {
   struct Marks {
     bool has_open_below = false;
     bool has_open_cleanup_below = false;
+    bool has_pending_handler_below = false;  // Of a failure that its start would reset.
     bool is_affected = false;    // It, or a step above it, is started or marked.
     bool follows_start = false;  // The same, without marks.
     bool is_needless = false;    // After a mark, its turn never comes.
@@ -119,8 +124,12 @@ class StepReopener {
     for (StepId id = graph_.size(); id-- > 0;) {
       if (!is_open(pipeline_.phase(id)) && !marks_[id].has_open_below) continue;
       const bool has_cleanup = marks_[id].has_open_cleanup_below || graph_.is_finally(id);
+      const bool has_handler =
+          version_ >= kLowerHandlersVersion && pipeline_.phase(id) != StepPhase::Succeeded &&
+          (marks_[id].has_pending_handler_below || has_pending_failure_handler(id));
       for (const StepId parent : graph_[id].parents()) {
         marks_[parent].has_open_below = true;
+        marks_[parent].has_pending_handler_below |= has_handler;
         marks_[parent].has_open_cleanup_below |= has_cleanup;
       }
     }
@@ -144,7 +153,9 @@ class StepReopener {
                  : "that step has succeeded, or was not needed";
     const bool names_step = from_ || marked_ || choice_.named;
     if (!names_step && has_succeeded(run)) return "";
-    DK_ASSIGN(auto taken, why_time_is_taken(reader_, pipeline_, names_step));
+    const bool repeats_lost_run =
+        request.include_may_have_run() && version_ >= kLostBackfillVersion;
+    DK_ASSIGN(auto taken, why_time_is_taken(reader_, pipeline_, names_step, repeats_lost_run));
     if (!from_ || !taken.empty()) return taken;
     if (pipeline_.phase(*from_) <= StepPhase::Started || marks_[*from_].has_open_below)
       return "that step, or one below it, has not finished";
@@ -201,24 +212,18 @@ class StepReopener {
   // For a step that was not needed until now. If it cannot start, the run must not succeed.
   Result<void> start_or_keep_undone(StepId id) {
     DK_TRY(start(id));
-    DK_ASSIGN(const auto cluster, read_cluster(reader_));
-    if (pipeline_.phase(id) != StepPhase::NotNeeded ||
-        cluster_version_of(cluster) < kUndoneChildrenVersion)
-      return {};
-    store::PipelineStep step = skipped_step(graph_[id].job(), store::LedgerRow::BLOCKED);
-    step.set_uid(graph_[id].uid());
-    step.set_never_started(true);
-    return pipeline_.put(id, std::move(step));
+    if (pipeline_.phase(id) != StepPhase::NotNeeded || version_ < kUndoneChildrenVersion) return {};
+    plan_.skipped.push_back(id);
+    return pipeline_.skip(id, store::LedgerRow::BLOCKED);
   }
 
   // A step that is in doubt only because its parent was, such as a rollback, is cleared with it.
   Result<bool> is_needless(StepId id) const {
     if (!marked_ || graph_.is_finally(id)) return false;
-    DK_ASSIGN(const auto cluster, read_cluster(reader_));
     DK_ASSIGN(const auto step, pipeline_.step(id));
     DK_ASSIGN(const bool is_uncertain, pipeline_.is_uncertain(id));
     const bool is_blocked = pipeline_.phase(id) == StepPhase::Blocked;
-    if (cluster_version_of(cluster) < kUnreportedStepsVersion ||
+    if (version_ < kUnreportedStepsVersion ||
         !(is_blocked || (is_uncertain && is_unreported(step))))
       return false;
     const auto& parents = graph_[id].parents();
@@ -292,7 +297,8 @@ class StepReopener {
     DK_ASSIGN(std::string obstacle, choice_.find_obstacle(id));
     if (id == kRootStep && pipeline_.run().lacks_inputs() && id != choice_.named)
       obstacle = "its inputs were lost in an outage";
-    if (has_pending_failure_handler(id) && !choice_.has_started)
+    if ((has_pending_failure_handler(id) || marks_[id].has_pending_handler_below) &&
+        !choice_.has_started)
       obstacle = "a step that follows its failure has not started yet";
     if (marks_[id].has_open_cleanup_below && !choice_.has_started)
       obstacle = "a `finally` step below it, or one that follows such a step, has not finished";
@@ -323,11 +329,9 @@ class StepReopener {
     }
     if (is_stopped) return {};
     // A failed cleanup step starts again after a mark, so those below it run again too.
-    if (graph_.is_finally(id) && is_unsuccessful(pipeline_.phase(id))) {
-      DK_ASSIGN(const auto cluster, read_cluster(reader_));
-      if (cluster_version_of(cluster) >= kRepeatedCleanupVersion)
-        marks_[id].follows_start = restarts_cleanup_ = true;
-    }
+    if (graph_.is_finally(id) && is_unsuccessful(pipeline_.phase(id)) &&
+        version_ >= kRepeatedCleanupVersion)
+      marks_[id].follows_start = restarts_cleanup_ = true;
     plan_.following.push_back(graph_[id].job());
     return wait_again(id, &pipeline_);
   }
@@ -364,6 +368,7 @@ class StepReopener {
   }
 
   const store::Reader& reader_;
+  const ClusterVersion version_;
   const ResumeChoice& choice_;
   Pipeline& pipeline_;
   const PipelineGraph& graph_;
@@ -445,7 +450,8 @@ Result<bool> may_have_been_finished(const store::Reader& reader, const store::Pi
 Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
                                 Pipeline* pipeline) {
   DK_ASSERT(choice.find_obstacle && (choice.named || !choice.has_started));
-  return StepReopener(reader, choice, pipeline).run();
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  return StepReopener(reader, cluster_version_of(cluster), choice, pipeline).run();
 }
 
 Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline) {

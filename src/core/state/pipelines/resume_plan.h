@@ -21,6 +21,7 @@ struct ResumePlan {
   // The steps that cannot start now. Each text completes "It cannot start again, because ...".
   std::map<std::string, std::string> stopped{};
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
+  std::vector<StepId> skipped{};         // Those of them that were not needed until now.
   // Steps with `parents_needed: any`, or below one. The first start once for several runs, which
   // had different values. The others have succeeded, and do not follow the parents that start
   // again.
