@@ -223,7 +223,8 @@ void Launcher::put_off(std::uint64_t uid, Instant until) {
 }
 
 void Launcher::launch_together(const std::vector<std::uint64_t>& uids) {
-  evict_keyed_jobs(uids, services_.index, services_.clock.wall() - kBriefBacklog, &cache_);
+  evict_keyed_jobs(uids, services_.index, deferred_, services_.clock.wall() - kBriefBacklog,
+                   &cache_);
   launch(uids);
 }
 
@@ -497,7 +498,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
     if (uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
-    for (const Pending& p : pending) uncommitted_.add(p.uid, p.concurrency_key);
+    for (const Pending& p : pending) uncommitted_.add({p.uid, p.concurrency_key, p.time});
     return;
   }
   if (std::exchange(failure_logged_, false))

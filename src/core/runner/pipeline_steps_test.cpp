@@ -138,6 +138,7 @@ TEST_F(PipelineSteps, a_resume_also_waits_for_the_handler_of_a_failure_further_d
   run("a");
   fail("af");
   EXPECT_EQ(plan().jobs, Texts());
+  EXPECT_NE(plan("marked_step: 'a'").refusal, "");
   end("g");
   EXPECT_EQ(plan().jobs, Texts{"a"});
 }

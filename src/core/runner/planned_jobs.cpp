@@ -139,7 +139,8 @@ std::vector<Planned> PlanReader::read_with_facts(const std::vector<state::JobSum
 }
 
 void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIndex& index,
-                      Instant overdue, PlannedJobs* cache) {
+                      const boost::unordered_flat_set<std::uint64_t>& deferred, Instant overdue,
+                      PlannedJobs* cache) {
   const auto has_key = [cache](std::uint64_t uid) {
     const auto planned = cache->find(uid);
     return planned != cache->end() && !planned->second.job->concurrency_key.empty();
@@ -147,7 +148,8 @@ void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIn
   const auto would_fall_behind = [&](std::uint64_t uid) {
     const auto planned = cache->find(uid);
     const bool needs_read =
-        planned == cache->end() || (has_key(uid) && CatchUp::applies_to(*planned->second.job));
+        planned == cache->end() ||
+        (has_key(uid) && (CatchUp::applies_to(*planned->second.job) || deferred.contains(uid)));
     state::JobSummary job;
     return needs_read && index.find(uid, &job) && job.next <= overdue;
   };

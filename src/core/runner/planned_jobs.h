@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -38,7 +39,8 @@ using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By ui
 // if one of `uids` was due by `overdue` and has to be read first, those with a key are read with
 // it.
 void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIndex& index,
-                      Instant overdue, PlannedJobs* cache);
+                      const boost::unordered_flat_set<std::uint64_t>& deferred, Instant overdue,
+                      PlannedJobs* cache);
 
 // For worker threads.
 class PlanReader {

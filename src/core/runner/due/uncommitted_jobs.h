@@ -2,27 +2,35 @@
 // Main loop's thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string>
 #include <vector>
 
+#include "lib/base/time.h"
+
 namespace dkron::runner {
 
 class UncommittedJobs {
  public:
-  bool empty() const { return jobs_.empty(); }
-  // A job with several commands is added once for each, in a row.
-  void add(std::uint64_t uid, const std::string& concurrency_key);
-  // The first job, and those that share its concurrency key, so that it cannot pass them.
-  std::vector<std::uint64_t> take_next();
-  std::vector<std::uint64_t> take_all();
-
- private:
   struct Job {
     std::uint64_t uid = 0;
-    std::string concurrency_key;
+    std::string concurrency_key{};
+    Instant time{};  // Of its launch.
   };
+
+  static constexpr std::ptrdiff_t kJobsPerRetry = 8;
+
+  bool empty() const { return jobs_.empty(); }
+  // A job with several commands is added once for each, in a row. The last one counts.
+  void add(Job job);
+  // The first job, or if it has a concurrency key, the jobs of that key with the oldest times.
+  std::vector<std::uint64_t> take_next();
+  std::vector<std::uint64_t> take_all() { return take_until(jobs_.end()); }
+
+ private:
+  std::vector<std::uint64_t> take_until(const std::deque<Job>::iterator& end);
 
   std::deque<Job> jobs_;
 };

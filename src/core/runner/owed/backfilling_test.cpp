@@ -179,7 +179,23 @@ TEST_F(BackfillingOwed, a_pipeline_run_can_be_finished_after_a_backfill_of_its_r
   fail("a");
   backfill_time(10);
   end("a", "lost: true");
-  EXPECT_NE(plan().refusal, "");
+  EXPECT_THAT(plan().refusal, testing::HasSubstr("--include-may-have-run"));
+  change_owed("action: FINISH include_may_have_run: true");
+  pass_second();
+  end("ab");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(BackfillingOwed, a_lost_backfill_of_the_root_leaves_doubt_when_the_pipeline_run_ends) {
+  each();
+  step("b", "a");
+  step("f", "a", "on_parent: 'failure'");
+  pass_until(10);
+  fail("a");
+  backfill_time(10);
+  end("a", "lost: true");
+  end("f");
+  EXPECT_EQ(owed(), "10+1 may_have_run");
   change_owed("action: FINISH include_may_have_run: true");
   pass_second();
   end("ab");

@@ -116,6 +116,22 @@ TEST_F(ClosingOwed, a_held_child_of_a_replaced_run_stays_owed_when_its_sibling_i
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, a_disabled_or_expired_child_of_a_replaced_run_is_not_owed) {
+  each("concurrency: 'replace'");
+  step("b", "a");
+  step("c", "a", "disabled: true");
+  step("d", "c");
+  step("e", "a", "expires_at <seconds: 1>");
+  pass_until(10);
+  const std::int64_t replaced = open_runs("a").at(0).group();
+  pass_until(20);
+  report("a", replaced, "success: true");
+  end("ab");
+  finish_owed();
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(ClosingOwed, a_late_success_of_a_replaced_run_leaves_its_child_owed) {
   each("concurrency: 'replace'");
   step("b", "a");

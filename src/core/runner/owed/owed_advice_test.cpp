@@ -28,6 +28,23 @@ TEST_F(AdviceOnOwed, names_a_hung_run_with_the_same_concurrency_key) {
   EXPECT_EQ(advice().target, "x");
 }
 
+TEST_F(AdviceOnOwed, an_older_healthy_pipeline_run_does_not_hide_a_hung_run_on_the_key) {
+  save("a", "max_active_runs: 1 concurrency: 'forbid' concurrency_key: 'k'", 10, "@every 100s");
+  step("b", "a");
+  save("x", "concurrency: 'forbid' concurrency_key: 'k'");
+  pass_until(10);
+  end("a");
+  pass_until(100);
+  end("b");
+  pass_until(110);
+  end("a");
+  pass_until(120);
+  run("x");
+  pass_until(215);
+  ASSERT_EQ(owed(), "210+1 missed");
+  EXPECT_EQ(advice().target, "x");
+}
+
 TEST_F(AdviceOnOwed, does_not_count_the_wait_for_a_slot_as_hanging) {
   fill_pool();
   each("concurrency: 'forbid' pool: 'p'");

@@ -17,6 +17,8 @@ namespace {
 using store::LedgerRow;
 using store::RunSummary;
 
+constexpr Duration kShortestHang = minutes(1);
+
 Result<Duration> last_success_length(const store::Reader& reader, const BlockingRun& run) {
   Duration length(0);
   if (!run.is_pipeline) {
@@ -36,14 +38,17 @@ Result<Duration> last_success_length(const store::Reader& reader, const Blocking
   return length;
 }
 
+Result<Instant> read_hang_time(const store::Reader& reader, const BlockingRun& run) {
+  constexpr Duration kLongestSuccess = hours(24 * 3'653);
+  DK_ASSIGN(const Duration usual, last_success_length(reader, run));
+  return Instant::from_unix_nanos(run.id) +
+         std::max(kShortestHang, 3 * std::clamp(usual, Duration(0), kLongestSuccess));
+}
+
 // The history is read only once the first minute has passed.
 Result<Instant> find_hang_time(const store::Reader& reader, const BlockingRun& run, Instant now) {
-  constexpr Duration kShortestHang = minutes(1);
-  constexpr Duration kLongestSuccess = hours(24 * 3'653);
-  const Instant start = Instant::from_unix_nanos(run.id);
-  if (now <= start + kShortestHang) return start + kShortestHang;
-  DK_ASSIGN(const Duration usual, last_success_length(reader, run));
-  return start + std::max(kShortestHang, 3 * std::clamp(usual, Duration(0), kLongestSuccess));
+  const Instant earliest = Instant::from_unix_nanos(run.id) + kShortestHang;
+  return now <= earliest ? earliest : read_hang_time(reader, run);
 }
 
 // Whether the time is owed already, or a user has marked or dismissed it.
@@ -101,7 +106,10 @@ Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader
   if (!is_at_active_limit(definition, job)) return named;
   const BlockingRun any_own{job.name(), job.uid(), 0, !job.dependent_jobs().empty()};
   DK_ASSIGN(auto own, find_oldest_run(reader, any_own, skipped_at));
-  return own && (!named || own->id < named->id) ? own : named;
+  if (!own || !named || own->id == named->id) return own ? own : named;
+  DK_ASSIGN(const Instant own_hangs_after, read_hang_time(reader, *own));
+  DK_ASSIGN(const Instant named_hangs_after, read_hang_time(reader, *named));
+  return own_hangs_after < named_hangs_after ? own : named;
 }
 
 Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now) {

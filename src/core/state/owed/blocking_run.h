@@ -16,7 +16,8 @@ struct BlockingRun {
   std::int64_t id = 0;
   bool is_pipeline = false;
 };
-// The run because of which the entry's time was skipped, if it is still in progress.
+// The run because of which the entry's time was skipped, if it is still in progress. If the job is
+// at its max_active_runs as well, the one of the two runs that would hang first.
 Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
                                                      const store::JobState& job,
                                                      const OwedEntry& entry);

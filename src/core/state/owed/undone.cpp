@@ -6,6 +6,8 @@
 
 #include "backfill.pb.h"
 #include "core/state/history/run_index.h"
+#include "core/state/owed/finish_plan.h"
+#include "core/state/pipelines/root_backfill.h"
 #include "core/state/pipelines/turned_off.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
@@ -51,6 +53,14 @@ Result<bool> is_unwanted_step(const Pipeline& pipeline, StepId id,
   if (graph[id].needs_any() ? std::ranges::all_of(graph[id].parents(), is_off)
                             : std::ranges::any_of(graph[id].parents(), is_off))
     return true;
+  return is_job_turned_off(pipeline, id);
+}
+
+// For a step that could not start when its turn came late. Its row does not say why.
+Result<bool> is_unwanted_late_step(const Pipeline& pipeline, StepId id) {
+  DK_ASSIGN(const auto job, find_job_rows(pipeline.reader(), pipeline.graph()[id].job()));
+  const Instant end = model::get_time(pipeline.run().finished_at());
+  if (job && is_outside_period(job->definition, end)) return true;
   return is_job_turned_off(pipeline, id);
 }
 
@@ -191,6 +201,8 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
     const bool is_blocked = pipeline.phase(id) == StepPhase::Blocked;
     if (is_blocked && !first && !first_blocked) {
       DK_ASSIGN(is_off, is_unwanted_step(pipeline, id, turned_off));
+    } else if (!is_blocked && id != kRootStep && step.reason() == LedgerRow::BLOCKED) {
+      DK_ASSIGN(is_off, is_unwanted_late_step(pipeline, id));
     }
     if (is_off || (is_blocked && turned_off.contains(step.blocked_by()))) {
       turned_off.insert(step.job());
@@ -205,6 +217,8 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
   }
   if (!first) first = first_blocked;
   if (!first) return std::nullopt;
+  DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline));
+  if (backfill == RootBackfill::Lost) entry.set_is_lost(true);
   if (!run.has_scheduled_at()) entry.set_kind(OwedEntry::MANUAL);
   entry.set_pipeline_run(run.root().group());
   entry.set_steps(pipeline.graph().size());

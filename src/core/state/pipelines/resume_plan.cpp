@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/pipelines/root_backfill.h"
 #include "core/state/pipelines/version9/verdicts.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/start/policy.h"
@@ -20,9 +21,8 @@ constexpr ClusterVersion kUndoneChildrenVersion = 11;
 constexpr ClusterVersion kLowerHandlersVersion = 11;
 constexpr ClusterVersion kLostBackfillVersion = 11;
 
-// Empty unless a backfill or a restart has taken the run's scheduled time without a pipeline run.
-Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline,
-                                      bool names_step, bool repeats_lost_run) {
+// Empty unless a backfill or a restart is about to run the run's scheduled time.
+Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline) {
   const store::PipelineRun& run = pipeline.run();
   if (!run.has_scheduled_at()) return "";
   const std::uint64_t uid = run.root().uid();
@@ -31,18 +31,8 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
   if (is_pending) return "a backfill is about to run its scheduled time";
   if (!is_unsuccessful(pipeline.phase(kRootStep))) return "";
   DK_ASSIGN(const auto row, read_message<store::LedgerRow>(reader, store::keys::ledger(uid, time)));
-  if (row.group() == 0 && row.reason() == store::LedgerRow::QUEUED)
-    return "its scheduled time is about to be started again";
-  if (names_step) return "";
-  DK_ASSIGN(const auto root, pipeline.step(kRootStep));
-  DK_ASSIGN(const auto backfilled,
-            read_message<store::BackfilledRun>(reader, store::keys::backfilled(uid, time)));
-  const bool may_be_done = backfilled.result().empty() || backfilled.result() == "success" ||
-                           (backfilled.no_start().lost_attempts() > 0 && !repeats_lost_run);
-  if (backfilled.group() <= std::max(root.group(), run.root().group()) || !may_be_done) return "";
-  return "a backfill has run its first job for this time, without the other steps. To run those, "
-         "use `dkron owed finish`, or if the time is not owed, mark the first job as done with "
-         "`dkron pipeline mark`";
+  const bool is_queued = row.group() == 0 && row.reason() == store::LedgerRow::QUEUED;
+  return is_queued ? "its scheduled time is about to be started again" : "";
 }
 
 // Whether a value may have differed between the runs of a repeating step.
@@ -135,7 +125,7 @@ class StepReopener {
     }
   }
 
-  Result<std::string> check_request() const {
+  Result<std::string> check_request() {
     const store::PipelineRun& run = pipeline_.run();
     const ResumeRequest& request = choice_.request;
     if ((!from_ && !request.from_step().empty()) || (!marked_ && !request.marked_step().empty()))
@@ -151,16 +141,31 @@ class StepReopener {
       return pipeline_.phase(*marked_) <= StepPhase::Started
                  ? "that step has not finished"
                  : "that step has succeeded, or was not needed";
+    if (marked_ && marks_[*marked_].has_pending_handler_below)
+      return "a step that follows a failure below that one has not started yet";
     const bool names_step = from_ || marked_ || choice_.named;
     if (!names_step && has_succeeded(run)) return "";
-    const bool repeats_lost_run =
-        request.include_may_have_run() && version_ >= kLostBackfillVersion;
-    DK_ASSIGN(auto taken, why_time_is_taken(reader_, pipeline_, names_step, repeats_lost_run));
+    DK_ASSIGN(auto taken, why_time_is_taken(reader_, pipeline_));
+    if (taken.empty() && !names_step) return check_root_backfill();
     if (!from_ || !taken.empty()) return taken;
     if (pipeline_.phase(*from_) <= StepPhase::Started || marks_[*from_].has_open_below)
       return "that step, or one below it, has not finished";
     DK_ASSIGN(const bool may_run, is_allowed_by_parents(*from_));
     return may_run ? "" : "the parents of that step have not ended as it requires";
+  }
+
+  Result<std::string> check_root_backfill() {
+    DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline_));
+    if (backfill == RootBackfill::None) return "";
+    if (backfill == RootBackfill::Started || version_ < kLostBackfillVersion)
+      return "a backfill has run its first job for this time, without the other steps. To run "
+             "those, use `dkron owed finish`, or if the time is not owed, mark the first job as "
+             "done with `dkron pipeline mark`";
+    if (choice_.request.include_may_have_run()) return "";
+    plan_.needs_consent = true;
+    return "a backfill of its first job for this time was lost, and may have run. If it has done "
+           "its work, mark that job as done with `dkron pipeline mark`. To run it again, use "
+           "`dkron pipeline resume` with --include-may-have-run";
   }
 
   Result<std::string> check_start() const {
