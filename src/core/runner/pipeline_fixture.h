@@ -22,13 +22,14 @@ class PipelineFixture : public RulesFixture {
     const std::string rows = store::keys::groups_of(bench_.state(name).uid());
     return state::list_messages<store::OpenGroup>(bench_.store.reader(), rows).value();
   }
-  void report(const std::string& name, std::int64_t group, const std::string& result) {
+  void report(const std::string& name, std::int64_t group, const std::string& result,
+              int attempt = 1) {
     const std::string time = "<seconds: " + std::to_string(leader_.clock.wall().unix_seconds()) +
                              " nanos: " + std::to_string(group % 1'000'000'000) + "> ";
-    apply<store::DoneCommand>(state::Kind::Done,
-                              "uid: " + std::to_string(bench_.state(name).uid()) +
-                                  " group: " + std::to_string(group) +
-                                  " node: 'n1' attempt: 1 finished_at " + time + result);
+    apply<store::DoneCommand>(
+        state::Kind::Done,
+        "uid: " + std::to_string(bench_.state(name).uid()) + " group: " + std::to_string(group) +
+            " node: 'n1' attempt: " + std::to_string(attempt) + " finished_at " + time + result);
   }
   // Ends the oldest run of each job, in turn.
   void end(const std::string& names, const std::string& result = "success: true") {

@@ -202,6 +202,38 @@ TEST_F(BackfillingOwed, a_lost_backfill_of_the_root_leaves_doubt_when_the_pipeli
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(BackfillingOwed, a_lost_retry_of_a_backfill_of_the_root_leaves_doubt_too) {
+  const auto fail_twice = [this](const std::string& last_result) {
+    fail("a");
+    pass_second();
+    report("a", open_runs("a").at(0).group(), last_result, 2);
+  };
+  each("retries: 1");
+  step("b", "a");
+  step("f", "a", "on_parent: 'failure'");
+  pass_until(10);
+  fail_twice("");
+  backfill_time(10);
+  fail_twice("lost: true");
+  end("f");
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+  EXPECT_THAT(plan().refusal, testing::HasSubstr("--include-may-have-run"));
+}
+
+TEST_F(BackfillingOwed, a_backfill_of_the_root_that_ends_before_the_pipeline_run_leaves_the_steps) {
+  each();
+  step("b", "a");
+  step("f", "a", "on_parent: 'failure'");
+  pass_until(10);
+  fail("a");
+  backfill_time(10);
+  end("af");
+  finish_owed();
+  end("b");
+  EXPECT_EQ(started(), "afab");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(BackfillingOwed, the_steps_stay_owed_if_the_root_is_enabled_during_its_backfill) {
   each("stop_on_failure: true");
   step("b", "a");

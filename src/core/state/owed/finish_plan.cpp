@@ -4,6 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
+#include "core/state/pipelines/turned_off.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -49,6 +50,10 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   plan.merged = std::move(resume.merged);
   plan.passed_over = std::move(resume.passed_over);
   if (marks_root || !plan.resumed.empty()) return plan;
+  for (const auto& [id, reason] : resume.skipped) {
+    DK_ASSIGN(const bool is_off, is_step_turned_off(*pipeline, id, reason));
+    if (is_off) resume.stopped.erase(pipeline->graph()[id].job());
+  }
   auto stopped = resume.stopped.find(entry.step());
   if (stopped == resume.stopped.end()) stopped = resume.stopped.begin();
   if (stopped == resume.stopped.end()) return plan_mark_of_replaced_step(*pipeline, entry);

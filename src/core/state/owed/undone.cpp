@@ -6,7 +6,6 @@
 
 #include "backfill.pb.h"
 #include "core/state/history/run_index.h"
-#include "core/state/owed/finish_plan.h"
 #include "core/state/pipelines/root_backfill.h"
 #include "core/state/pipelines/turned_off.h"
 #include "core/state/reasons.h"
@@ -53,14 +52,6 @@ Result<bool> is_unwanted_step(const Pipeline& pipeline, StepId id,
   if (graph[id].needs_any() ? std::ranges::all_of(graph[id].parents(), is_off)
                             : std::ranges::any_of(graph[id].parents(), is_off))
     return true;
-  return is_job_turned_off(pipeline, id);
-}
-
-// For a step that could not start when its turn came late. Its row does not say why.
-Result<bool> is_unwanted_late_step(const Pipeline& pipeline, StepId id) {
-  DK_ASSIGN(const auto job, find_job_rows(pipeline.reader(), pipeline.graph()[id].job()));
-  const Instant end = model::get_time(pipeline.run().finished_at());
-  if (job && is_outside_period(job->definition, end)) return true;
   return is_job_turned_off(pipeline, id);
 }
 
@@ -190,6 +181,10 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
   OwedEntry entry =
       entry_at(index_time(run.has_scheduled_at() ? model::get_time(run.scheduled_at())
                                                  : Instant::from_unix_nanos(run.root().group())));
+  DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline));
+  entry.set_is_lost(backfill.outcome == RootBackfill::Outcome::Lost);
+  if (backfill.outcome == RootBackfill::Outcome::Succeeded)
+    entry.mutable_root_success()->set_run(backfill.run);
   std::set<std::string> turned_off;
   std::optional<StepId> first;
   std::optional<StepId> first_blocked;
@@ -201,8 +196,6 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
     const bool is_blocked = pipeline.phase(id) == StepPhase::Blocked;
     if (is_blocked && !first && !first_blocked) {
       DK_ASSIGN(is_off, is_unwanted_step(pipeline, id, turned_off));
-    } else if (!is_blocked && id != kRootStep && step.reason() == LedgerRow::BLOCKED) {
-      DK_ASSIGN(is_off, is_unwanted_late_step(pipeline, id));
     }
     if (is_off || (is_blocked && turned_off.contains(step.blocked_by()))) {
       turned_off.insert(step.job());
@@ -217,8 +210,6 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
   }
   if (!first) first = first_blocked;
   if (!first) return std::nullopt;
-  DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline));
-  if (backfill == RootBackfill::Lost) entry.set_is_lost(true);
   if (!run.has_scheduled_at()) entry.set_kind(OwedEntry::MANUAL);
   entry.set_pipeline_run(run.root().group());
   entry.set_steps(pipeline.graph().size());

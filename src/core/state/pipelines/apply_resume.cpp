@@ -93,15 +93,19 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
   if (!pipeline) return refuse(ErrorCode::NotFound, "the pipeline run is no longer kept");
   const PipelineGraph& graph = pipeline->graph();
   const std::set<std::string_view> jobs(command.jobs().begin(), command.jobs().end());
-  const auto find_obstacle = [&](StepId id) -> Result<std::string> {
-    return jobs.contains(graph[id].job()) ? "" : "it was not requested";
+  const auto find_obstacle = [&](StepId id) -> Result<StepObstacle> {
+    if (jobs.contains(graph[id].job())) return StepObstacle{};
+    DK_ASSIGN(const auto obstacle,
+              find_job_obstacle(txn.batch(), graph, id, model::get_time(command.now())));
+    return StepObstacle{"it was not requested", obstacle.reason};
   };
   DK_ASSIGN(const auto plan,
             reopen_steps(txn.batch(), {request_of(command), find_obstacle}, &*pipeline));
   if (!is_as_planned(command, pipeline->run(), plan))
     return refuse(ErrorCode::Conflict, kRunHasChanged);
   DK_TRY(record_resume(txn, plan, command.by(), &*pipeline));
-  for (const StepId id : plan.skipped) {
+  for (const auto& [id, reason] : plan.skipped) {
+    if (reason == store::LedgerRow::DELETED) continue;  // Another job may have its name by now.
     DK_ASSIGN(const auto step, pipeline->step(id));
     DK_TRY(record_unstarted_step(txn, pipeline->run(), step, model::get_time(command.now())));
   }

@@ -6,6 +6,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/root_backfill.h"
 #include "core/state/pipelines/version9/verdicts.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -19,7 +20,6 @@ namespace {
 constexpr ClusterVersion kRepeatedCleanupVersion = 11;
 constexpr ClusterVersion kUndoneChildrenVersion = 11;
 constexpr ClusterVersion kLowerHandlersVersion = 11;
-constexpr ClusterVersion kLostBackfillVersion = 11;
 
 // Empty unless a backfill or a restart is about to run the run's scheduled time.
 Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline) {
@@ -156,8 +156,8 @@ class StepReopener {
 
   Result<std::string> check_root_backfill() {
     DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline_));
-    if (backfill == RootBackfill::None) return "";
-    if (backfill == RootBackfill::Started || version_ < kLostBackfillVersion)
+    if (backfill.outcome == RootBackfill::Outcome::None) return "";
+    if (backfill.outcome != RootBackfill::Outcome::Lost || version_ < kLostBackfillVersion)
       return "a backfill has run its first job for this time, without the other steps. To run "
              "those, use `dkron owed finish`, or if the time is not owed, mark the first job as "
              "done with `dkron pipeline mark`";
@@ -218,8 +218,9 @@ class StepReopener {
   Result<void> start_or_keep_undone(StepId id) {
     DK_TRY(start(id));
     if (pipeline_.phase(id) != StepPhase::NotNeeded || version_ < kUndoneChildrenVersion) return {};
-    plan_.skipped.push_back(id);
-    return pipeline_.skip(id, store::LedgerRow::BLOCKED);
+    DK_ASSIGN(const StepObstacle obstacle, choice_.find_obstacle(id));
+    plan_.skipped[id] = obstacle.reason;
+    return pipeline_.skip(id, obstacle.reason);
   }
 
   // A step that is in doubt only because its parent was, such as a rollback, is cleared with it.
@@ -299,7 +300,8 @@ class StepReopener {
   }
 
   Result<void> start(StepId id) {
-    DK_ASSIGN(std::string obstacle, choice_.find_obstacle(id));
+    DK_ASSIGN(StepObstacle of_job, choice_.find_obstacle(id));
+    std::string obstacle = std::move(of_job.cause);
     if (id == kRootStep && pipeline_.run().lacks_inputs() && id != choice_.named)
       obstacle = "its inputs were lost in an outage";
     if ((has_pending_failure_handler(id) || marks_[id].has_pending_handler_below) &&
@@ -384,20 +386,6 @@ class StepReopener {
   bool restarts_cleanup_ = false;  // It may be all that a mark starts.
 };
 
-Result<std::string> find_job_obstacle(const store::Reader& reader, const PipelineGraph& graph,
-                                      StepId id, Instant now) {
-  DK_ASSIGN(const auto job, find_job_rows(reader, graph[id].job()));
-  if (!job || !graph.is_job_of(id, job->definition)) return "it was deleted";
-  // A resumed step waits for its rivals.
-  const StartRequest request{.kind = RunKind::Resumed,
-                             .time = now,
-                             .now = now,
-                             .ignores_rivals = true,
-                             .is_catching_up = true};
-  DK_ASSIGN(const auto facts, read_start_facts(reader, job->definition, job->state, request));
-  return std::string(may_start(facts, request).cause);
-}
-
 // A mark would count as the cleanup of work that is still to come.
 bool is_cleanup_of_open_steps(const Pipeline& pipeline, const std::string& job) {
   const PipelineGraph& graph = pipeline.graph();
@@ -414,13 +402,33 @@ bool is_cleanup_of_open_steps(const Pipeline& pipeline, const std::string& job) 
 }
 
 ResumeChoice choose_only(StepId id) {
-  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
-    return other == id ? "" : "it was not requested";
+  const auto find_obstacle = [id](StepId other) -> Result<StepObstacle> {
+    return StepObstacle{other == id ? "" : "it was not requested"};
   };
   return {.find_obstacle = find_obstacle, .named = id};
 }
 
 }  // namespace
+
+Result<StepObstacle> find_job_obstacle(const store::Reader& reader, const PipelineGraph& graph,
+                                       StepId id, Instant now) {
+  using store::LedgerRow;
+  DK_ASSIGN(const auto job, find_job_rows(reader, graph[id].job()));
+  if (!job || !graph.is_job_of(id, job->definition))
+    return StepObstacle{"it was deleted", LedgerRow::DELETED};
+  // A resumed step waits for its rivals.
+  const StartRequest request{.kind = RunKind::Resumed,
+                             .time = now,
+                             .now = now,
+                             .ignores_rivals = true,
+                             .is_catching_up = true};
+  DK_ASSIGN(const auto facts, read_start_facts(reader, job->definition, job->state, request));
+  const Verdict verdict = may_start(facts, request);
+  const bool is_of_job = verdict.reason == LedgerRow::DISABLED ||
+                         verdict.reason == LedgerRow::HELD ||
+                         has_trait(verdict.reason, kOutsidePeriod);
+  return StepObstacle{std::string(verdict.cause), is_of_job ? verdict.reason : LedgerRow::BLOCKED};
+}
 
 Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
                                Instant now, const ResumeRequest& request) {

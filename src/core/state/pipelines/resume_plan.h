@@ -21,7 +21,8 @@ struct ResumePlan {
   // The steps that cannot start now. Each text completes "It cannot start again, because ...".
   std::map<std::string, std::string> stopped{};
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
-  std::vector<StepId> skipped{};         // Those of them that were not needed until now.
+  // Those of them that were not needed until now, and the reasons with which they are recorded.
+  std::map<StepId, store::LedgerRow::Reason> skipped{};
   // Steps with `parents_needed: any`, or below one. The first start once for several runs, which
   // had different values. The others have succeeded, and do not follow the parents that start
   // again.
@@ -42,10 +43,17 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
 // in the history that was lost. A resume does not check this.
 Result<bool> may_have_been_finished(const store::Reader& reader, const store::PipelineRun& run);
 
+struct StepObstacle {
+  std::string cause{};  // Why the step's job cannot start; empty if it can.
+  // BLOCKED unless the job is deleted, disabled, on hold or outside its period.
+  store::LedgerRow::Reason reason = store::LedgerRow::BLOCKED;
+};
+Result<StepObstacle> find_job_obstacle(const store::Reader& reader, const PipelineGraph& graph,
+                                       StepId id, Instant now);
+
 struct ResumeChoice {
   ResumeRequest request{};
-  // Why the step's job cannot start; empty if it can.
-  std::function<Result<std::string>(StepId)> find_obstacle{};
+  std::function<Result<StepObstacle>(StepId)> find_obstacle{};
   std::optional<StepId> named{};  // It starts even if it may have run.
   bool has_started = false;       // That step is already running, so no limit applies.
   // By step: which of those below `from_step` run again whatever their outcome. If it is empty, all

@@ -4,14 +4,22 @@
 
 #include <cstdint>
 
+#include "core/state/features.h"
 #include "core/state/pipelines/pipeline.h"
 
 namespace dkron::state {
 
-enum class RootBackfill : std::uint8_t {
-  None,     // Or it has failed, or the pipeline run has started its root again since.
-  Started,  // It is in progress, or has succeeded.
-  Lost,
+inline constexpr ClusterVersion kLostBackfillVersion = 11;
+
+struct RootBackfill {
+  enum class Outcome : std::uint8_t {
+    None,  // Or it has failed, or the pipeline run has started its root again since.
+    InProgress,
+    Succeeded,
+    Lost,
+  };
+  Outcome outcome = Outcome::None;
+  std::int64_t run = 0;
 };
 
 Result<RootBackfill> find_root_backfill(const Pipeline& pipeline);

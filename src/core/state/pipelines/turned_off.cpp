@@ -47,13 +47,19 @@ Result<bool> is_job_turned_off(const Pipeline& pipeline, StepId id) {
 
 Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id) {
   DK_ASSERT(id < pipeline.graph().size());
-  if (id == kRootStep) return false;
   DK_ASSIGN(const auto step, pipeline.step(id));
-  if (step.reason() == store::LedgerRow::DELETED)
+  return is_step_turned_off(pipeline, id, step.reason());
+}
+
+Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id,
+                                store::LedgerRow::Reason reason) {
+  DK_ASSERT(id < pipeline.graph().size());
+  if (id == kRootStep) return false;
+  if (reason == store::LedgerRow::DELETED)
     return blocks_wanted_step(pipeline, id).map(std::logical_not());
-  if (has_trait(step.reason(), kOutsidePeriod)) return true;
+  if (has_trait(reason, kOutsidePeriod)) return true;
   // The step does not say who had disabled it, so it counts as wanted once it is enabled again.
-  if (step.reason() != store::LedgerRow::DISABLED) return false;
+  if (reason != store::LedgerRow::DISABLED) return false;
   return is_job_turned_off(pipeline, id);
 }
 

@@ -16,5 +16,8 @@ Result<bool> is_job_turned_off(const Pipeline& pipeline, StepId id);
 // Whether the step was skipped because its job is turned off, or outside its period. The root is
 // wanted in any case.
 Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id);
+// The same for a step that is about to be skipped for this reason.
+Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id,
+                                store::LedgerRow::Reason reason);
 
 }  // namespace dkron::state
