@@ -220,18 +220,51 @@ TEST_F(BackfillingOwed, a_lost_retry_of_a_backfill_of_the_root_leaves_doubt_too)
   EXPECT_THAT(plan().refusal, testing::HasSubstr("--include-may-have-run"));
 }
 
-TEST_F(BackfillingOwed, a_backfill_of_the_root_that_ends_before_the_pipeline_run_leaves_the_steps) {
-  each();
-  step("b", "a");
-  step("f", "a", "on_parent: 'failure'");
-  pass_until(10);
-  fail("a");
-  backfill_time(10);
-  end("af");
-  finish_owed();
-  end("b");
-  EXPECT_EQ(started(), "afab");
-  EXPECT_EQ(owed(), "");
+// The backfill begins while a failure handler keeps the pipeline run open, so nothing is owed yet.
+class BackfillingEarly : public BackfillingOwed {
+ protected:
+  BackfillingEarly() {
+    each();
+    step("b", "a");
+    step("f", "a", "on_parent: 'failure'");
+    pass_until(10);
+    fail("a");
+    backfill_time(10);
+  }
+
+  // A node sends values only for a run that asks for them.
+  std::string success() const {
+    return open_runs("a").at(0).step().has_children() ? kBackfilledSuccess : "success: true";
+  }
+
+  void expect_only_the_step_to_be_left() {
+    finish_owed();
+    EXPECT_EQ(started(), "afab");
+    EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+    end("b");
+    EXPECT_EQ(owed(), "");
+  }
+};
+
+TEST_F(BackfillingEarly, the_root_succeeds_before_the_pipeline_run_ends) {
+  end("a", success());
+  end("f");
+  expect_only_the_step_to_be_left();
+}
+
+TEST_F(BackfillingEarly, the_root_succeeds_after_the_pipeline_run_ends) {
+  end("f");
+  end("a", success());
+  expect_only_the_step_to_be_left();
+}
+
+TEST_F(BackfillingEarly, the_root_is_lost_and_reports_its_success_late) {
+  const std::int64_t group = open_runs("a").at(0).group();
+  const std::string result = success();
+  end("a", "lost: true");
+  report("a", group, result);
+  end("f");
+  expect_only_the_step_to_be_left();
 }
 
 TEST_F(BackfillingOwed, the_steps_stay_owed_if_the_root_is_enabled_during_its_backfill) {

@@ -139,14 +139,16 @@ TEST_F(ClosingOwed, a_disabled_or_expired_child_of_a_replaced_run_is_not_owed) {
 TEST_F(ClosingOwed, a_replaced_run_whose_children_are_all_turned_off_can_be_finished) {
   each("concurrency: 'replace'");
   step("c", "a", "disabled: true");
+  step("d", "a");
   step("e", "a", "expires_at <seconds: 1>");
   pass_until(10);
   const std::int64_t replaced = open_runs("a").at(0).group();
   pass_until(20);
   report("a", replaced, "success: true");
-  end("a");
+  end("ad");
+  apply<store::DeleteJobCommand>(state::Kind::DeleteJob, "name: 'd'");
   finish_owed();
-  EXPECT_EQ(started(), "aa");
+  EXPECT_EQ(started(), "aad");
   EXPECT_EQ(owed(), "");
 }
 

@@ -37,13 +37,23 @@ Result<void> close_by_manual_success(OwedList& list, const store::Root& run,
   return {};
 }
 
-// A mark can start steps of the entry's pipeline run, in which the root stays unsuccessful.
-Result<void> pass_on_root_values(OwedList& list, const OwedEntry& entry) {
-  DK_ASSIGN(auto pipeline,
-            Pipeline::find(list.reader(), pipeline_root(list.uid(), entry.pipeline_run())));
+// The ID of the time's pipeline run if that is still open, although its root has ended without
+// success; otherwise 0. The time will be owed when that run ends.
+Result<std::int64_t> find_failing_pipeline(const store::Reader& reader, const store::JobState& job,
+                                           const store::Time& time) {
+  if (job.pipelines().active() == 0) return 0;
+  DK_ASSIGN(const auto run, find_pipeline_at(reader, job.uid(), model::get_time(time)));
+  if (!run || !is_running(*run)) return 0;
+  DK_ASSIGN(const auto pipeline, Pipeline::read(reader, *run));
+  return is_unsuccessful(pipeline.phase(kRootStep)) ? run->root().group() : 0;
+}
+
+// A mark can start steps of that pipeline run, in which the root stays unsuccessful.
+Result<void> pass_on_root_values(OwedList& list, std::int64_t id, const store::OpenGroup& success) {
+  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
   if (!pipeline || !is_unsuccessful(pipeline->phase(kRootStep))) return {};
   DK_ASSIGN(auto root, pipeline->step(kRootStep));
-  *root.mutable_values() = entry.root_success().values();
+  *root.mutable_values() = success.step().produced();
   DK_TRY(pipeline->put(kRootStep, std::move(root)));
   return pipeline->write(list.txn().batch());
 }
@@ -54,6 +64,9 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
     const bool is_manual = run.kind() == store::OpenGroup::MANUAL && !run.lacks_inputs();
     return is_manual ? close_by_manual_success(list, root_of(run), run.inputs()) : Result<void>();
   }
+  DK_ASSIGN(const std::int64_t failing,
+            find_failing_pipeline(list.reader(), list.job().state, run.scheduled_at()));
+  if (failing != 0) DK_TRY(pass_on_root_values(list, failing, run));
   const std::int64_t time = index_time(model::get_time(run.scheduled_at()));
   DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), time));
   const OwedEnd end = run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded;
@@ -69,7 +82,7 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
   if (!may_have_run(entry.reason())) entry.clear_is_lost();
-  DK_TRY(pass_on_root_values(list, entry));
+  DK_TRY(pass_on_root_values(list, entry.pipeline_run(), run));
   return list.put(entry);
 }
 
@@ -210,9 +223,14 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
 // The steps that stay owed after this run will need its values.
 Result<void> note_opening_run(Txn& txn, const store::JobDefinition&, store::JobState* state,
                               store::OpenGroup* run) {
-  if (!may_owe(*state) || run->kind() != store::OpenGroup::BACKFILL || run->has_root() ||
-      run->has_step() || state->dependent_jobs().empty())
+  if (run->kind() != store::OpenGroup::BACKFILL || run->has_root() || run->has_step() ||
+      state->dependent_jobs().empty())
     return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kOwedVersion) return {};
+  DK_ASSIGN(const std::int64_t failing,
+            find_failing_pipeline(txn.batch(), *state, run->scheduled_at()));
+  if (!may_owe(*state) && failing == 0) return {};
   run->mutable_step()->set_is_detached(true);
   run->mutable_step()->set_has_children(true);
   *run->mutable_step()->mutable_scheduled_at() = run->scheduled_at();
@@ -225,7 +243,8 @@ Result<void> note_opening_run(Txn& txn, const store::JobDefinition&, store::JobS
 Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
   DK_TRY(settle_backfilled_failure(txn, ended));
-  if (!may_owe(ended.state) &&
+  const bool has_values_for_steps = run.kind() == store::OpenGroup::BACKFILL && run.has_step();
+  if (!may_owe(ended.state) && !has_values_for_steps &&
       (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
     return {};
   if (run.has_root() || is_step(run) || run.is_reopened()) return {};
@@ -236,7 +255,8 @@ Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
 
 Result<void> note_corrected_run(Txn& txn, const store::JobState& state,
                                 const store::DoneCommand& result, const store::Execution& row) {
-  if (!state.has_owed() || row.root_uid() != 0) return {};
+  const bool may_serve_pipeline = row.is_backfill() && state.pipelines().active() > 0;
+  if ((!state.has_owed() && !may_serve_pipeline) || row.root_uid() != 0) return {};
   const auto correct = [group = row.group(),
                         values = result.values()](OwedList& list) -> Result<void> {
     DK_ASSIGN(auto run, find_plain_run(list.reader(), list.uid(), group));
