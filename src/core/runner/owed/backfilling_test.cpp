@@ -267,6 +267,54 @@ TEST_F(BackfillingEarly, the_root_is_lost_and_reports_its_success_late) {
   expect_only_the_step_to_be_left();
 }
 
+TEST_F(BackfillingEarly, a_backfill_from_a_step_gets_the_values_too) {
+  end("a", success());
+  end("f");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+}
+
+TEST_F(BackfillingOwed, the_failure_branch_keeps_its_values_when_a_backfill_of_the_root_succeeds) {
+  each();
+  step("b", "a");
+  step("f", "a", "on_parent: 'failure'");
+  step("g", "f");
+  pass_until(10);
+  end("a", "values <key: 'FILE' value: 'partial'> values <key: 'ERROR' value: 'full'>");
+  backfill_time(10);
+  end("a", kBackfilledSuccess);
+  end("f");
+  EXPECT_EQ(last_context().values, (model::Values{{"ERROR", "full"}, {"FILE", "partial"}}));
+  end("g");
+  finish_owed();
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+}
+
+TEST_F(BackfillingOwed, a_root_that_fails_after_its_backfill_has_succeeded_must_be_marked) {
+  each();
+  step("b", "a");
+  pass_until(10);
+  backfill_time(10);
+  report("a", open_runs("a").at(1).group(), kBackfilledSuccess);
+  end("a", "values <key: 'FILE' value: 'partial'>");
+  finish_owed();
+  EXPECT_EQ(started(), "aa");
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+TEST_F(BackfillingOwed, a_step_that_is_left_out_and_turned_off_is_not_owed) {
+  each();
+  step("b", "a");
+  step("c", "a", "disabled: true");
+  step("e", "a", "expires_at <seconds: 1>");
+  pass_on_hold(11);
+  backfill_time(10);
+  end("a");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(BackfillingOwed, the_steps_stay_owed_if_the_root_is_enabled_during_its_backfill) {
   each("stop_on_failure: true");
   step("b", "a");

@@ -37,25 +37,39 @@ Result<void> close_by_manual_success(OwedList& list, const store::Root& run,
   return {};
 }
 
-// The ID of the time's pipeline run if that is still open, although its root has ended without
-// success; otherwise 0. The time will be owed when that run ends.
-Result<std::int64_t> find_failing_pipeline(const store::Reader& reader, const store::JobState& job,
-                                           const store::Time& time) {
-  if (job.pipelines().active() == 0) return 0;
+// The time's pipeline run, if it is still open and its root has not succeeded.
+Result<std::optional<Pipeline>> find_pipeline_awaiting_root(const store::Reader& reader,
+                                                            const store::JobState& job,
+                                                            const store::Time& time) {
+  if (job.pipelines().active() == 0) return std::nullopt;
   DK_ASSIGN(const auto run, find_pipeline_at(reader, job.uid(), model::get_time(time)));
-  if (!run || !is_running(*run)) return 0;
-  DK_ASSIGN(const auto pipeline, Pipeline::read(reader, *run));
-  return is_unsuccessful(pipeline.phase(kRootStep)) ? run->root().group() : 0;
+  if (!run || !is_running(*run)) return std::nullopt;
+  DK_ASSIGN(auto pipeline, Pipeline::read(reader, *run));
+  if (pipeline.phase(kRootStep) == StepPhase::Succeeded) return std::nullopt;
+  return std::optional(std::move(pipeline));
 }
 
-// A mark can start steps of that pipeline run, in which the root stays unsuccessful.
-Result<void> pass_on_root_values(OwedList& list, std::int64_t id, const store::OpenGroup& success) {
-  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
-  if (!pipeline || !is_unsuccessful(pipeline->phase(kRootStep))) return {};
+// A mark can start steps of the entry's pipeline run, in which the root stays unsuccessful. While
+// that run is open, the steps that follow the failure need the values of the failed root.
+Result<void> pass_on_root_values(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(auto pipeline,
+            Pipeline::find(list.reader(), pipeline_root(list.uid(), entry.pipeline_run())));
+  if (!pipeline || is_running(pipeline->run()) || !is_unsuccessful(pipeline->phase(kRootStep)))
+    return {};
   DK_ASSIGN(auto root, pipeline->step(kRootStep));
-  *root.mutable_values() = success.step().produced();
+  *root.mutable_values() = entry.root_success().values();
   DK_TRY(pipeline->put(kRootStep, std::move(root)));
   return pipeline->write(list.txn().batch());
+}
+
+Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction);
+
+// A time is normally listed when its pipeline run ends, but only its entry can keep a success of
+// the root alone.
+Result<void> list_open_pipeline(OwedList& list, const store::Time& time) {
+  DK_ASSIGN(const auto open, find_pipeline_awaiting_root(list.reader(), list.job().state, time));
+  if (!open || open->run().is_owed() || !is_unsuccessful(open->phase(kRootStep))) return {};
+  return record_pipeline(list, open->run().root().group(), false);
 }
 
 // A run without a pipeline run leaves the steps of its time owed.
@@ -64,9 +78,8 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
     const bool is_manual = run.kind() == store::OpenGroup::MANUAL && !run.lacks_inputs();
     return is_manual ? close_by_manual_success(list, root_of(run), run.inputs()) : Result<void>();
   }
-  DK_ASSIGN(const std::int64_t failing,
-            find_failing_pipeline(list.reader(), list.job().state, run.scheduled_at()));
-  if (failing != 0) DK_TRY(pass_on_root_values(list, failing, run));
+  if (run.kind() == store::OpenGroup::BACKFILL)
+    DK_TRY(list_open_pipeline(list, run.scheduled_at()));
   const std::int64_t time = index_time(model::get_time(run.scheduled_at()));
   DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), time));
   const OwedEnd end = run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded;
@@ -82,7 +95,7 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
   if (!may_have_run(entry.reason())) entry.clear_is_lost();
-  DK_TRY(pass_on_root_values(list, entry.pipeline_run(), run));
+  DK_TRY(pass_on_root_values(list, entry));
   return list.put(entry);
 }
 
@@ -215,6 +228,8 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   // A step that was still running when the reports were complete leaves no doubt below it.
   const bool is_unreported = entry->reason() == LedgerRow::RESTORED && entry->run() == 0;
   DK_TRY(record_undone_run(list, std::move(*entry), source, listed.run()));
+  DK_ASSIGN(const OwedEntry recorded, read_listed_time(list, run));
+  if (recorded.has_root_success()) DK_TRY(pass_on_root_values(list, recorded));
   return is_unreported ? clear_unreported(list) : Result<void>();
 }
 
@@ -228,9 +243,8 @@ Result<void> note_opening_run(Txn& txn, const store::JobDefinition&, store::JobS
     return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kOwedVersion) return {};
-  DK_ASSIGN(const std::int64_t failing,
-            find_failing_pipeline(txn.batch(), *state, run->scheduled_at()));
-  if (!may_owe(*state) && failing == 0) return {};
+  DK_ASSIGN(const auto open, find_pipeline_awaiting_root(txn.batch(), *state, run->scheduled_at()));
+  if (!may_owe(*state) && !open) return {};
   run->mutable_step()->set_is_detached(true);
   run->mutable_step()->set_has_children(true);
   *run->mutable_step()->mutable_scheduled_at() = run->scheduled_at();

@@ -4,6 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
+#include "core/state/pipelines/root_backfill.h"
 #include "core/state/pipelines/turned_off.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -40,6 +41,11 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
                                  std::to_string(entry.root_success().run()));
     *plan.request.mutable_marked_values() = entry.root_success().values();
   }
+  DK_ASSIGN(const RootBackfill backfill, find_root_backfill(*pipeline));
+  if (backfill == RootBackfill::Started && !marks_root)
+    return FinishPlan{FinishAction::Blocked,
+                      "a backfill has run its first job, but its values were not kept. Mark that "
+                      "job as done with `dkron pipeline mark`, and pass any values with --value"};
   DK_ASSIGN(auto resume, plan_resume(reader, pipeline->run(), now, plan.request));
   if (resume.is_at_limit)
     return FinishPlan{FinishAction::Wait, "a pipeline run to finish (max_active_runs)",

@@ -182,9 +182,7 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
       entry_at(index_time(run.has_scheduled_at() ? model::get_time(run.scheduled_at())
                                                  : Instant::from_unix_nanos(run.root().group())));
   DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline));
-  entry.set_is_lost(backfill.outcome == RootBackfill::Outcome::Lost);
-  if (backfill.outcome == RootBackfill::Outcome::Succeeded)
-    entry.mutable_root_success()->set_run(backfill.run);
+  entry.set_is_lost(backfill == RootBackfill::Lost);
   std::set<std::string> turned_off;
   std::optional<StepId> first;
   std::optional<StepId> first_blocked;

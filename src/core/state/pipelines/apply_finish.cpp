@@ -4,6 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/gaps.h"
@@ -106,9 +107,15 @@ Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& ver
     return pipeline->doubt_block(id, now);
   }
   // Its parents have succeeded by now, but had not when its turn came.
-  DK_TRY(pipeline->skip(id, is_doubtful ? store::LedgerRow::RESTORED : store::LedgerRow::BLOCKED));
-  DK_ASSIGN(const auto step, pipeline->step(id));
-  return record_unstarted_step(txn, pipeline->run(), step, now);
+  DK_ASSIGN(const auto obstacle, find_job_obstacle(txn.batch(), pipeline->graph(), id, now));
+  DK_TRY(pipeline->skip(id, is_doubtful ? store::LedgerRow::RESTORED : obstacle.reason));
+  return record_late_skip(txn, *pipeline, id, now);
+}
+
+Result<void> record_late_skip(Txn& txn, const Pipeline& pipeline, StepId id, Instant now) {
+  DK_ASSIGN(const auto step, pipeline.step(id));
+  if (step.reason() == store::LedgerRow::DELETED) return {};  // Another job may have its name.
+  return record_unstarted_step(txn, pipeline.run(), step, now);
 }
 
 Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,

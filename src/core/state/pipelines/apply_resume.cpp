@@ -104,11 +104,8 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
   if (!is_as_planned(command, pipeline->run(), plan))
     return refuse(ErrorCode::Conflict, kRunHasChanged);
   DK_TRY(record_resume(txn, plan, command.by(), &*pipeline));
-  for (const auto& [id, reason] : plan.skipped) {
-    if (reason == store::LedgerRow::DELETED) continue;  // Another job may have its name by now.
-    DK_ASSIGN(const auto step, pipeline->step(id));
-    DK_TRY(record_unstarted_step(txn, pipeline->run(), step, model::get_time(command.now())));
-  }
+  for (const auto& [id, reason] : plan.skipped)
+    DK_TRY(record_late_skip(txn, *pipeline, id, model::get_time(command.now())));
   if (const auto marked = graph.find(command.request().marked_step()))
     DK_TRY(record_mark(txn, command, *marked, &*pipeline));
   DK_TRY(save_and_advance(txn, &*pipeline, model::get_time(command.now())));

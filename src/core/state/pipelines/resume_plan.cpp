@@ -156,8 +156,8 @@ class StepReopener {
 
   Result<std::string> check_root_backfill() {
     DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline_));
-    if (backfill.outcome == RootBackfill::Outcome::None) return "";
-    if (backfill.outcome != RootBackfill::Outcome::Lost || version_ < kLostBackfillVersion)
+    if (backfill == RootBackfill::None) return "";
+    if (backfill == RootBackfill::Started || version_ < kLostBackfillVersion)
       return "a backfill has run its first job for this time, without the other steps. To run "
              "those, use `dkron owed finish`, or if the time is not owed, mark the first job as "
              "done with `dkron pipeline mark`";

@@ -26,20 +26,18 @@ Result<bool> has_lost_attempt(const store::Reader& reader, std::uint64_t uid,
 }  // namespace
 
 Result<RootBackfill> find_root_backfill(const Pipeline& pipeline) {
-  using enum RootBackfill::Outcome;
   const store::PipelineRun& run = pipeline.run();
   if (!run.has_scheduled_at() || run.superseded_by() != 0 ||
       !is_unsuccessful(pipeline.phase(kRootStep)))
-    return RootBackfill{};
+    return RootBackfill::None;
   DK_ASSIGN(const auto root, pipeline.step(kRootStep));
   const std::uint64_t uid = run.root().uid();
   const std::string key = store::keys::backfilled(uid, model::get_time(run.scheduled_at()));
   DK_ASSIGN(const auto backfilled, read_message<store::BackfilledRun>(pipeline.reader(), key));
-  if (backfilled.group() <= std::max(root.group(), run.root().group())) return RootBackfill{};
-  if (backfilled.result().empty()) return RootBackfill{InProgress, backfilled.group()};
-  if (backfilled.result() == "success") return RootBackfill{Succeeded, backfilled.group()};
+  if (backfilled.group() <= std::max(root.group(), run.root().group())) return RootBackfill::None;
+  if (backfilled.result().empty() || backfilled.result() == "success") return RootBackfill::Started;
   DK_ASSIGN(const bool is_lost, has_lost_attempt(pipeline.reader(), uid, backfilled));
-  return is_lost ? RootBackfill{Lost, backfilled.group()} : RootBackfill{};
+  return is_lost ? RootBackfill::Lost : RootBackfill::None;
 }
 
 }  // namespace dkron::state

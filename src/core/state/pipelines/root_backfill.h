@@ -11,15 +11,10 @@ namespace dkron::state {
 
 inline constexpr ClusterVersion kLostBackfillVersion = 11;
 
-struct RootBackfill {
-  enum class Outcome : std::uint8_t {
-    None,  // Or it has failed, or the pipeline run has started its root again since.
-    InProgress,
-    Succeeded,
-    Lost,
-  };
-  Outcome outcome = Outcome::None;
-  std::int64_t run = 0;
+enum class RootBackfill : std::uint8_t {
+  None,     // Or it has failed, or the pipeline run has started its root again since.
+  Started,  // It is in progress, or has succeeded.
+  Lost,
 };
 
 Result<RootBackfill> find_root_backfill(const Pipeline& pipeline);

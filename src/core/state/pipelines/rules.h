@@ -110,6 +110,8 @@ Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::str
 // Gives an outcome to a step that a backfill has left out, and that has not run for its time.
 Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& verdict,
                                bool is_doubtful, Instant now, Pipeline* pipeline);
+// For a step that Pipeline::skip() has ended.
+Result<void> record_late_skip(Txn& txn, const Pipeline& pipeline, StepId id, Instant now);
 // Sets the run for which the root needs attention, when the one that it has shown no longer does.
 Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,
                              store::JobState::Pipelines* counts);
