@@ -7,6 +7,9 @@
 namespace dkron::runner {
 namespace {
 
+using testing_support::at;
+using testing_support::kStart;
+
 class StartRulesTest : public testing_support::RulesFixture {
  protected:
   // The runs that a resume is said to start, as "NAME=COUNT".

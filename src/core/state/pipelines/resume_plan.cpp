@@ -96,9 +96,9 @@ class StepReopener {
     bool has_open_below = false;
     bool has_open_cleanup_below = false;
     bool has_pending_handler_below = false;  // Of a failure that its start would reset.
-    bool is_affected = false;    // It, or a step above it, is started or marked.
-    bool follows_start = false;  // The same, without marks.
-    bool is_needless = false;    // After a mark, its turn never comes.
+    bool is_affected = false;                // It, or a step above it, is started or marked.
+    bool follows_start = false;              // The same, without marks.
+    bool is_needless = false;                // After a mark, its turn never comes.
   };
 
   bool is_repeated(StepId id) const {
