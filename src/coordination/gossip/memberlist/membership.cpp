@@ -294,7 +294,19 @@ void Memberlist::on_suspicion_timeout(const std::string& name) {
   if (node == nullptr || node->record.state != NodeState::Suspect) return;
   if (!node->suspicion->is_confirmed()) ++counters_.lonely_deaths;
   log::warning("gossip: Marking member as failed: suspect timeout reached", {{"member", name}});
-  on_dead({node->record.incarnation, name, options_.name});
+  const Dead message{node->record.incarnation, name, options_.name};
+  on_dead(message);
+  // A broadcast that has fewer transmissions than there are members can miss one, which would then
+  // list the failed member as alive for many seconds. Few others repeat it in a small cluster.
+  if (std::cmp_less_equal(nodes_.size(),
+                          retransmit_limit(options_.profile.retransmit_mult, nodes_.size())))
+    return;
+  constexpr std::size_t kDirectNotices = 9;
+  const auto is_peer = [this](const Node& other) {
+    return !other.is_gone() && !is_self(other.record.name);
+  };
+  for (const Node* peer : nodes_.pick(kDirectNotices, is_peer))
+    send(peer->endpoint(), {encode(message)}, false);
 }
 
 void Memberlist::end_suspicion(Node& node) {

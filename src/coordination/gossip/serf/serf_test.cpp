@@ -176,6 +176,19 @@ TEST(Serf, who_dies_is_failed_and_is_forgotten_after_a_while) {
   EXPECT_EQ(cluster["a"]->members().size(), 2u);
 }
 
+TEST(Serf, the_members_of_a_small_cluster_learn_of_a_failure_together) {
+  for (std::uint64_t round = 0; round < 200; ++round) {
+    TestCluster cluster(test_seed() + round);
+    cluster.set_adjust(
+        [](Serf::Options& options) { options.profile = find_profile("local").value(); });
+    cluster.form({"a", "b", "c", "d"});
+    cluster.crash("d");
+    ASSERT_TRUE(cluster.run_until([&] { return cluster["a"].sees("d", kFailed); }, seconds(60)));
+    cluster.run(seconds(2));
+    EXPECT_TRUE(cluster.all_see("d", kFailed)) << "round " << round;
+  }
+}
+
 TEST(Serf, who_left_is_forgotten_after_the_tombstone_timeout) {
   TestCluster cluster;
   cluster.set_adjust([](Serf::Options& options) { options.tombstone_timeout = minutes(10); });
