@@ -18,6 +18,7 @@ namespace dkron::store {
 class Backfill;
 class BackfillRunCommand;
 class PipelineRun;
+class PipelineStep;
 }  // namespace dkron::store
 
 namespace dkron::state {
@@ -96,6 +97,9 @@ struct Hooks {
   // That time has to wait. The caller then stores the job's state.
   Result<void> (*needs_awaited)(Txn& txn, const store::JobDefinition& definition, Instant time,
                                 Instant since, store::JobState* state) = nullptr;
+  // A user marks the root of the pipeline run as done. The caller then adds the user's values.
+  Result<void> (*root_marking)(const store::Reader& reader, const store::PipelineRun& run,
+                               store::PipelineStep* root) = nullptr;
   // A user has marked the job's step in the pipeline run as done. `time` is its scheduled time.
   Result<void> (*step_marked)(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
                               Instant now) = nullptr;

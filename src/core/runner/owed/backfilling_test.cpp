@@ -274,6 +274,23 @@ TEST_F(BackfillingEarly, a_backfill_from_a_step_gets_the_values_too) {
   EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
 }
 
+TEST_F(BackfillingEarly, a_mark_of_the_root_in_the_open_run_passes_on_the_values) {
+  end("a", success());
+  resume_run("marked_step: 'a' mark_reason: 'backfilled'");
+  EXPECT_EQ(started(), "afab");
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+}
+
+TEST_F(BackfillingEarly, the_doubt_from_a_recovery_outlasts_the_pipeline_run) {
+  end("a", success());
+  const std::string now = std::to_string(leader_.clock.wall().unix_seconds() + 1);
+  apply<store::RecordRecoveryCommand>(state::Kind::RecordRecovery,
+                                      "recovery <epoch: 1 at <seconds: " + now + ">>");
+  ASSERT_EQ(owed(), "10+1 may_have_run");
+  end("f");
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+}
+
 TEST_F(BackfillingOwed, the_failure_branch_keeps_its_values_when_a_backfill_of_the_root_succeeds) {
   each();
   step("b", "a");

@@ -1,5 +1,6 @@
 // The descriptor of the list of owed work.
 #include "core/state/owed/rules.h"
+#include "core/state/owed/undone.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/subject_builder.h"
 
@@ -106,6 +107,7 @@ Subject owed_subject() {
                    .backfill_abandoned = note_abandoned_backfill,
                    .backfill_started_at_step = note_unstarted_root,
                    .cluster_recovered = note_recovery};
+  subject.hooks.root_marking = take_values_of_root_success;
   subject.hooks.step_marked = note_marked_step;
   subject.check_job = check_owed;
   return subject;

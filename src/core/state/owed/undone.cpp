@@ -216,6 +216,16 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
   return std::optional(std::move(entry));
 }
 
+Result<void> take_values_of_root_success(const store::Reader& reader, const store::PipelineRun& run,
+                                         store::PipelineStep* root) {
+  if (!run.has_scheduled_at()) return {};
+  const std::int64_t time = index_time(model::get_time(run.scheduled_at()));
+  DK_ASSIGN(const auto entry, find_owed_time(reader, run.root().uid(), time));
+  if (entry && entry->root_success().run() > root->group())
+    *root->mutable_values() = entry->root_success().values();
+  return {};
+}
+
 Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& reader,
                                                        std::uint64_t uid, std::int64_t group) {
   DK_ASSIGN(const auto attempts, read_attempts(reader, uid, group));

@@ -19,6 +19,9 @@ Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup
 // which the time is already owed stays undone while it is disabled.
 Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
                                                  const std::string& owed_step = "");
+// If the root has since succeeded for the time without its steps, it gets the values of that run.
+Result<void> take_values_of_root_success(const store::Reader& reader, const store::PipelineRun& run,
+                                         store::PipelineStep* root);
 // A finished run of the job, with its scheduled time. Nullopt if it has no executions, or is a
 // step.
 Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& reader,

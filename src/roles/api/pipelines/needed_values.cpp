@@ -5,6 +5,7 @@
 
 #include "core/state/definitions/job_rows.h"
 #include "core/state/owed/owed_rows.h"
+#include "core/state/owed/undone.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/values.h"
 #include "lib/base/assert.h"
@@ -212,7 +213,10 @@ Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequ
   const state::PipelineGraph& graph = view.pipeline().graph();
   const state::StepId marked = graph.find(mark.marked_step()).value_or(graph.size());
   DK_ASSERT(marked < graph.size());
-  DK_ASSIGN(const auto row, view.pipeline().step(marked));
+  DK_ASSIGN(auto row, view.pipeline().step(marked));
+  if (marked == state::kRootStep)
+    DK_TRY(
+        state::take_values_of_root_success(view.pipeline().reader(), view.pipeline().run(), &row));
   model::Values values(mark.marked_values().begin(), mark.marked_values().end());
   values.insert(row.values().begin(), row.values().end());
   DK_TRY(model::validate_values(values));
