@@ -35,7 +35,7 @@ if (isUi) writeFileSync(join(folder, 'licences.txt'), licences.join(`\n${'-'.rep
 
 const files = readdirSync(folder, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile())
-  .map((entry) => relative(folder, join(entry.parentPath ?? entry.path, entry.name)))
+  .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
   .sort();
 
 let head = '';
