@@ -4,7 +4,9 @@
 // With --manual, the web UI's licences and size limit do not apply.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
+import process from 'node:process';
 import { gzipSync } from 'node:zlib';
+import { gzipAsync as zopfli } from '@gfx/zopfli';
 
 const TYPES = {
   css: 'text/css; charset=utf-8',
@@ -21,6 +23,10 @@ const LIMIT_BYTES = 200 * 1024; // What a first visit may load.
 
 const [folder, target, flag] = process.argv.slice(2);
 const isUi = flag !== '--manual';
+
+// Zopfli writes gzip that is 5 KiB smaller than zlib's, which the limit needs. It is too slow for the manual.
+const compress = (plain) => (isUi ? zopfli(plain, { numiterations: 5 }) : gzipSync(plain, { level: 9 }));
+process.removeAllListeners('uncaughtException'); // Zopfli's handler would bury our errors in its source code.
 
 // The licences of what the page is made of ask to go with it.
 const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
@@ -45,7 +51,7 @@ for (const file of files) {
   const type = TYPES[file.split('.').pop()];
   if (!type) throw new Error(`pack: no content type is known for ${file}`);
   const plain = readFileSync(join(folder, file));
-  const packed = file.endsWith('.png') ? Buffer.alloc(0) : gzipSync(plain, { level: 9 });
+  const packed = file.endsWith('.png') ? Buffer.alloc(0) : await compress(plain);
   if (!file.endsWith('.txt') && !file.includes('later-')) loaded += packed.length;
   head += `${file.split(sep).join('/')}\t${type}\t${plain.length}\t${packed.length}\n`;
   contents.push(plain, packed);
