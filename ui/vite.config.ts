@@ -4,17 +4,16 @@ import { defineConfig } from 'vitest/config';
 // style sheet, except for the pages of parts/later.tsx, which a first visit does not load.
 export default defineConfig({
   base: './',
-  esbuild: { jsx: 'automatic', legalComments: 'none' },
   build: {
     target: 'es2022',
-    minify: 'terser', // 3 KiB smaller than esbuild, which the limit in pack.mjs needs.
+    // The first browsers that know light-dark(). For older ones, the build would imitate it with variables.
+    cssTarget: ['chrome123', 'firefox120', 'safari17.5'],
     modulePreload: false,
     assetsInlineLimit: 0,
     reportCompressedSize: false,
-    rollupOptions: {
-      output: { chunkFileNames: 'assets/later-[name]-[hash].js' },
-      // "use client" of libraries means nothing here.
-      onwarn: (warning, warn) => warning.code !== 'MODULE_LEVEL_DIRECTIVE' && warn(warning),
+    rolldownOptions: {
+      output: { chunkFileNames: 'assets/later-[name]-[hash].js', comments: { legal: false } },
+      checks: { moduleLevelDirective: false }, // "use client" of libraries means nothing here.
     },
   },
   // `npm run dev` shows the page as it is being written, with the data of a server that runs.

@@ -1,6 +1,6 @@
 // The frame around all pages, and which address shows which page.
 import { Component, type ReactNode, useEffect, useRef, useState } from 'react';
-import { Link, NavLink, Navigate, Route, Routes, useLocation } from 'react-router-dom';
+import { Link, NavLink, Navigate, Route, Routes, useLocation } from 'react-router';
 import { useConnection } from './api/live';
 import { useBusy } from './api/queries';
 import { session } from './api/session';

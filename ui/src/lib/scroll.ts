@@ -1,6 +1,6 @@
 // Another page begins at its top; going back leads to where one was.
 import { useEffect, useLayoutEffect } from 'react';
-import { useLocation, useNavigationType } from 'react-router-dom';
+import { useLocation, useNavigationType } from 'react-router';
 import { namesRun } from './addresses';
 
 const GROW_MS = 1_500; // A page that comes back may have to read its rows first.

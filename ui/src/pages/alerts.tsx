@@ -1,5 +1,5 @@
 // Where alerts go, which incidents are open, and what is muted.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useDestinations, useIncidents } from '../api/alerts';
 import { isMissing } from '../api/client';
 import { Allowed } from '../parts/allowed';

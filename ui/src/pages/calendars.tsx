@@ -1,6 +1,6 @@
 // Named lists of days, on which jobs run or do not run.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { allJobs, change } from '../api/client';
 import { useCalendars } from '../api/queries';

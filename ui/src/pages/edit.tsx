@@ -1,6 +1,6 @@
 // Making and changing a job, as a form or as JSON. What is typed is never lost: it is kept at each key.
 import { useEffect, useState } from 'react';
-import { Link, useNavigate, useSearchParams } from 'react-router-dom';
+import { Link, useNavigate, useSearchParams } from 'react-router';
 import { useQueryClient } from '@tanstack/react-query';
 import { change, isOvertaken, jobPath } from '../api/client';
 import { previewQuery, useJob } from '../api/queries';

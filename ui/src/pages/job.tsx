@@ -1,6 +1,6 @@
 // One job: its head with what can be done, and a tab for each question one has about it.
 import { Fragment, useEffect, useRef, useState } from 'react';
-import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router-dom';
+import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router';
 import { isMissing } from '../api/client';
 import { useReloadWhenDue } from '../api/live';
 import { useOwed } from '../api/owed';

@@ -1,6 +1,6 @@
 // All jobs: the server filters, sorts and pages.
 import { useEffect, useState } from 'react';
-import { useNavigate, useSearchParams } from 'react-router-dom';
+import { useNavigate, useSearchParams } from 'react-router';
 import { useQuery } from '@tanstack/react-query';
 import { useMayCall } from '../api/permissions';
 import { jobsPage } from '../api/queries';

@@ -1,6 +1,6 @@
 // The notifications that have not reached a destination, with the last response of each.
 import { keepPreviousData, useQuery, useQueryClient } from '@tanstack/react-query';
-import { Link, useSearchParams } from 'react-router-dom';
+import { Link, useSearchParams } from 'react-router';
 import { change, get } from '../api/client';
 import type { Need } from '../api/permissions';
 import type { Schemas } from '../api/types';

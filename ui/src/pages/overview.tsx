@@ -1,6 +1,6 @@
 // How things are, at a glance: one sentence, then what needs somebody, then what goes on.
 import { useQueries } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useAttention } from '../api/attention';
 import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';

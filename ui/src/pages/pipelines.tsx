@@ -1,7 +1,7 @@
 // All pipelines of the view, with their latest runs.
 import { useState } from 'react';
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { get } from '../api/client';
 import type { Job, Schemas } from '../api/types';
 import { useView } from '../api/view';

@@ -1,6 +1,6 @@
 // Pools with their usage, and the runs that wait for a slot.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useMayCall } from '../api/permissions';
 import { type Pool, usePools } from '../api/pools';
 import { RUNNING_ADDRESS } from '../lib/addresses';

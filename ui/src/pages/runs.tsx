@@ -1,6 +1,6 @@
 // What happened in all jobs over a period, and what is running now. Every choice is part of the URL.
 import { useState } from 'react';
-import { useSearchParams } from 'react-router-dom';
+import { useSearchParams } from 'react-router';
 import { type History, type ListedRun, type Span, useRuns } from '../api/history';
 import { useMembers } from '../api/queries';
 import { useView } from '../api/view';

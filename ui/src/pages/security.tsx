@@ -1,5 +1,5 @@
 // Tokens, policies, secrets and the audit log.
-import { Navigate, NavLink, useParams } from 'react-router-dom';
+import { Navigate, NavLink, useParams } from 'react-router';
 import { Audit } from './security/audit';
 import { Policies } from './security/policies';
 import { Secrets } from './security/secrets';

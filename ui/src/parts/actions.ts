@@ -1,6 +1,6 @@
 // What people do to jobs and runs. Each tells how it went, with the server's own words when it failed.
 import type { ReactNode } from 'react';
-import { useNavigate } from 'react-router-dom';
+import { useNavigate } from 'react-router';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { change, isKnown, jobPath } from '../api/client';
 import { mayOnJob } from '../api/permissions';

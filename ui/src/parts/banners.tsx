@@ -1,6 +1,6 @@
 // Conditions that are shown above every page for as long as they last.
 import { type ReactNode, useEffect } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useHealth, useRecoveryStatus } from '../api/cluster';
 import { connectionSince, useConnection } from '../api/live';
 import { usePause, useReadiness } from '../api/queries';

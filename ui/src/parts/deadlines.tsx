@@ -1,5 +1,5 @@
 // Deadlines with their expected ends: on the overview, on a job's page, and before a resume.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { type Deadline, useDeadlines, useJobDeadlines } from '../api/deadlines';
 import type { Job } from '../api/types';
 import { useView } from '../api/view';

@@ -1,5 +1,5 @@
 // What a cluster without jobs shows in place of them.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useMayCall } from '../api/permissions';
 import { Fact } from './fact';
 import { Icon } from './icon';

@@ -1,6 +1,6 @@
 // Sends a sample notification to the destinations of a job or of the server, and shows each response.
 import { useMutation } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { jobPath, post } from '../api/client';
 import type { Schemas } from '../api/types';
 import { StateBadge } from './icon';

@@ -1,5 +1,5 @@
 // The link from each page to its section of the manual.
-import { useLocation } from 'react-router-dom';
+import { useLocation } from 'react-router';
 import { ManualLink } from './manual-link';
 
 const SECTIONS: [RegExp, string][] = [

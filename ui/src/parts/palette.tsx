@@ -1,7 +1,7 @@
 // Everything by keyboard: pages, actions and jobs by a few letters of their name.
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
-import { useLocation, useNavigate } from 'react-router-dom';
+import { useLocation, useNavigate } from 'react-router';
 import { useMayCall, useMayOnJob } from '../api/permissions';
 import { jobsPage, useJob } from '../api/queries';
 import { groupAddress, runAddress, RUNNING_ADDRESS } from '../lib/addresses';

@@ -1,6 +1,6 @@
 // The days on which a job runs, and its further schedules.
 import { useQuery } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useCalendars } from '../../api/queries';
 import { type Draft, hasCalendars, listOf, ON_CLOSED, type Put, schedulesOf } from '../../lib/draft';
 import { fromInput, toInput } from '../../lib/time';

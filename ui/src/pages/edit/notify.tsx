@@ -1,7 +1,7 @@
 // The destinations that a job names, and the warning that its failures would reach nobody.
 import { useEffect, useState } from 'react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useDestinations } from '../../api/alerts';
 import { post } from '../../api/client';
 import { mayCall, mayOnJob } from '../../api/permissions';

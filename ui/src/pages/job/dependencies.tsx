@@ -1,5 +1,5 @@
 // The jobs that this one waits for, and those that wait for it, as they are defined now.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useQuery } from '@tanstack/react-query';
 import { readJobs, useBusy } from '../../api/queries';
 import type { Job } from '../../api/types';

@@ -1,5 +1,5 @@
 // A job's name, as a link unless the user may not read the job.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { isHidden } from '../../lib/pipeline';
 import { jobAddress } from '../../parts/palette';
 

@@ -1,5 +1,5 @@
 // What the overview of a job shows first: a run in progress, and why the job needs attention.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useWaiting } from '../../api/pools';
 import { useBusy } from '../../api/queries';
 import type { Job } from '../../api/types';

@@ -3,7 +3,7 @@ import { Allowed } from '../../parts/allowed';
 import { JobDeadlines } from '../../parts/deadlines';
 import { Fact } from '../../parts/fact';
 import { countOf, formatCount } from '../../lib/count';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useOwed } from '../../api/owed';
 import { useExecutions } from '../../api/queries';
 import type { Job } from '../../api/types';

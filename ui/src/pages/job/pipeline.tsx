@@ -1,5 +1,5 @@
 // A job's Pipeline tab: one pipeline run in detail and the recent ones as a grid, or the current dependencies.
-import { Link, Navigate, useSearchParams } from 'react-router-dom';
+import { Link, Navigate, useSearchParams } from 'react-router';
 import { change } from '../../api/client';
 import { pipelinePath, type PipelineRun, usePipelineRun, usePipelineRuns } from '../../api/history';
 import { useLedger } from '../../api/queries';

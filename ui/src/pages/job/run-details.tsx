@@ -1,5 +1,5 @@
 // One execution: how it went, what it was given, what it wrote, and what can be done about it.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { usePipelineRun } from '../../api/history';
 import type { Execution, Job, RunInputs } from '../../api/types';
 import { runAddress } from '../../lib/addresses';

@@ -1,5 +1,5 @@
 // One run: its attempts on each node, and the output of the chosen one.
-import { Link, Navigate, useSearchParams } from 'react-router-dom';
+import { Link, Navigate, useSearchParams } from 'react-router';
 import { useWaiting } from '../../api/pools';
 import { useExecutions } from '../../api/queries';
 import type { Execution, Job } from '../../api/types';

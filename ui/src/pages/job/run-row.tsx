@@ -1,5 +1,5 @@
 // One line of the list of runs: a time, its result, the reason for it, and when its attempts ran.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import type { Job } from '../../api/types';
 import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';

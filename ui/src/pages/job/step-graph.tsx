@@ -1,6 +1,6 @@
 // The steps of one pipeline run as a graph, with the jobs that are linked to them by `needs`.
 import { useQuery } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import type { PipelineRun, Step } from '../../api/history';
 import { readJobs } from '../../api/queries';
 import { pipelineAddress } from '../../lib/addresses';

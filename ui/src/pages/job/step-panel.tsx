@@ -1,6 +1,6 @@
 // The selected step of a pipeline run: its outcome and cause, its output, and what can be done about it.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import type { Step } from '../../api/history';
 import { useExecutions } from '../../api/queries';
 import { groupAddress } from '../../lib/addresses';

@@ -1,5 +1,5 @@
 // The strip of a job's last runs in the jobs list.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useQueries } from '@tanstack/react-query';
 import { useMayCall } from '../../api/permissions';
 import { recentRuns } from '../../api/queries';

@@ -2,7 +2,7 @@
 import { useMayOnJob } from '../../api/permissions';
 import { formatCount } from '../../lib/count';
 import { memo } from 'react';
-import { Link, useNavigate } from 'react-router-dom';
+import { Link, useNavigate } from 'react-router';
 import { useExecutions, useLedger } from '../../api/queries';
 import type { Job, RecentRun } from '../../api/types';
 import { schedulesOf } from '../../lib/draft';

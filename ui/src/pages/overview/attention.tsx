@@ -1,6 +1,6 @@
 // What needs attention, in the server's order. Each entry has its cause and one action.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import type { AttentionEntry, AttentionList } from '../../api/attention';
 import { useJob, useJobCount } from '../../api/queries';
 import { useView } from '../../api/view';

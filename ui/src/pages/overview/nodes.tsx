@@ -1,7 +1,7 @@
 // The cluster in a few figures.
 import { Fact } from '../../parts/fact';
 import { StateIcon } from '../../parts/icon';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useHealth } from '../../api/cluster';
 import { useJobCount, useMembers, useMetrics, usePeers, useReadiness } from '../../api/queries';
 import { useView } from '../../api/view';

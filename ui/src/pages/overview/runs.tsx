@@ -1,6 +1,6 @@
 // What runs, what comes, what has been.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { type Happening, useHappenings } from '../../api/live';
 import { useOutlook } from '../../api/outlook';
 import { useBusy, useReadiness, useStats } from '../../api/queries';

@@ -1,6 +1,6 @@
 // Owed work on the overview: one row and one main button for each incident or outage.
 import { Fragment } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import type { OwedGroup } from '../../api/owed';
 import type { Need } from '../../api/permissions';
 import type { Schemas } from '../../api/types';

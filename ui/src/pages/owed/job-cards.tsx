@@ -1,6 +1,6 @@
 // On a job's page: what it owes, and who marked or dismissed its times.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { type OwedEntry, useOwed } from '../../api/owed';
 import type { Job } from '../../api/types';
 import { Allowed } from '../../parts/allowed';

@@ -1,5 +1,5 @@
 // The button that removes what keeps owed work from being finished.
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { change, jobPath } from '../../api/client';
 import type { OwedGroup } from '../../api/owed';
 import { usePools } from '../../api/pools';

@@ -1,5 +1,5 @@
 // The attempts that wait for a slot, by priority and then by age.
-import { Link, useSearchParams } from 'react-router-dom';
+import { Link, useSearchParams } from 'react-router';
 import { useWaiting } from '../../api/pools';
 import { useInView } from '../../api/view';
 import { formatCount } from '../../lib/count';

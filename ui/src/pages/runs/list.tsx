@@ -1,6 +1,6 @@
 // Runs of all jobs in a table, newest first.
 import { useState } from 'react';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import type { ListedRun } from '../../api/history';
 import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';

@@ -2,7 +2,7 @@
 import { runAddress } from '../../lib/addresses';
 import { countOf, formatCount } from '../../lib/count';
 import type { Filter } from '../../lib/filter';
-import { Link } from 'react-router-dom';
+import { Link } from 'react-router';
 import { useBusy, useIsGone } from '../../api/queries';
 import type { Execution } from '../../api/types';
 import { useInView, useViewText } from '../../api/view';

@@ -1,5 +1,5 @@
 // Chooses between the history and the runs in progress, and links to the runs that wait. The filters are kept.
-import { Link, useSearchParams } from 'react-router-dom';
+import { Link, useSearchParams } from 'react-router';
 import { useWaiting } from '../../api/pools';
 import { useBusy } from '../../api/queries';
 import { useInView } from '../../api/view';

@@ -1,6 +1,6 @@
 // Runs over time, with a row for each job or node. The table has the same links for the keyboard.
 import { memo, type MouseEvent, useMemo, useRef, useState } from 'react';
-import { Link, useNavigate } from 'react-router-dom';
+import { Link, useNavigate } from 'react-router';
 import type { History, Span } from '../../api/history';
 import { countOf, formatCount } from '../../lib/count';
 import { useIsPhone } from '../../lib/media';
