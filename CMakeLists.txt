@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(dkron VERSION 1.3.0 LANGUAGES C CXX ASM)
 
 option(DKRON_TESTS "Build unit, integration and golden tests" ON)
@@ -13,6 +13,7 @@ set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(dkron_flags)
+include(dkron_runtime)
 include(dkron_dependencies)
 include(dkron_targets)
 include(dkron_test_inputs)

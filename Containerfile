@@ -3,10 +3,18 @@ ARG BASE=debian:12-slim
 # Must be Debian 12 or 13. The final image can have any base that has a shell.
 ARG BUILD_BASE=debian:12-slim
 
+# ./dev image replaces this stage with the machine's own micromamba, if it has one.
+FROM mambaorg/micromamba:2 AS micromamba
+
 FROM ${BUILD_BASE} AS build
 WORKDIR /src
-COPY packaging/install-deps packaging/
-RUN packaging/install-deps --package
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY packaging/install-deps packaging/toolchain packaging/
+ENV PATH=/opt/toolchain/bin:$PATH
+RUN apt-get update -q \
+ && apt-get install -y -q --no-install-recommends ca-certificates \
+ && packaging/toolchain /opt/toolchain \
+ && packaging/install-deps --package
 COPY . .
 ARG DKRON_COMMIT=
 RUN cmake --preset release -DDKRON_TESTS=OFF -DDKRON_BENCH=OFF \

@@ -74,7 +74,6 @@ dkron_require_pkg(RDKAFKA "rdkafka>=2.0")
 dkron_require_pkg(NATS "libnats>=3.4")
 dkron_require_pkg(RABBITMQ "librabbitmq>=0.11")
 dkron_require_pkg(ZLIB "zlib>=1.2")
-dkron_require_header(tl/expected.hpp libexpected-dev)
 dkron_require_header(toml++/toml.h libtomlplusplus-dev)
 
 # Not by pkg-config, which walks re2's dependencies for minutes on Debian 13. gRPC's own search takes this target over.
@@ -88,7 +87,7 @@ target_include_directories(dkron_libraft SYSTEM INTERFACE ${RAFT_INCLUDE_DIRS})
 target_link_libraries(dkron_libraft INTERFACE ${DKRON_LIBRAFT_ARCHIVE} PkgConfig::LIBUV ${DKRON_LZ4})
 
 set(Boost_USE_STATIC_LIBS ON)
-find_package(Boost 1.81 QUIET COMPONENTS json)
+find_package(Boost 1.81 QUIET CONFIG COMPONENTS json)
 if(NOT Boost_FOUND)
   message(FATAL_ERROR "Boost >= 1.81 with Boost.JSON is missing: ${DKRON_INSTALL_HINT}")
 endif()

@@ -1,17 +1,33 @@
 # Compiler, warnings, sanitizers; nothing that a single target decides for itself.
-set(CMAKE_CXX_STANDARD 20)
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_GNU 15)  # See packaging/toolchain.
+endif()
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "dkron needs GCC ${oldest_GNU} or Clang ${oldest_Clang}, but ${CMAKE_CXX_COMPILER} has version "
+    "${CMAKE_CXX_COMPILER_VERSION}. Put a newer compiler on the PATH, and run ./dev clean.")
+endif()
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_C_STANDARD_REQUIRED ON)
 # The same for libraries and programs, so that they can share precompiled headers. Not -fPIC, under which the
 # compiler inlines no function that has a public name.
 add_compile_options(-fPIE)
+# A libstdc++ that was built for a C library before 2.30, like that of conda-forge, times a condition variable by the
+# wall clock, so that a wait hangs when that clock steps back. The choice is made in its headers alone.
+add_compile_definitions(_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
+# Debian's Abseil includes <ciso646>, which has a #warning.
+add_compile_options(-Wno-cpp)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # On units of this size, GCC spends much of its time collecting garbage. This lets it wait until it has 1 GiB.
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=1048576>)
 endif()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
-   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # -O2 implies both, and GCC refuses a precompiled header whose settings differ.
   add_compile_options(-munroll-only-small-loops -mvzeroupper)
 endif()
@@ -62,10 +78,8 @@ target_compile_options(dkron_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshado
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC forgets for a precompiled header that it is the system's, and blames std::string for what it inlined.
   target_compile_options(dkron_warnings INTERFACE -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
-  if(DKRON_SANITIZE OR CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64" OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-    # Among a sanitizer's checks, on arm64 and in version 14, it loses track of an empty optional or variant that is moved.
-    target_compile_options(dkron_warnings INTERFACE -Wno-maybe-uninitialized)
-  endif()
+  # It loses track of an empty optional or variant that is moved.
+  target_compile_options(dkron_warnings INTERFACE -Wno-maybe-uninitialized)
 endif()
 
 if(DKRON_SANITIZE STREQUAL "address")

@@ -46,8 +46,8 @@ function(dkron_headers name)
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
   target_link_libraries(${name} PRIVATE dkron_proto dkron_warnings)
   target_precompile_headers(${name} PRIVATE
-    <algorithm> <array> <chrono> <deque> <filesystem> <functional> <map> <memory> <mutex> <optional> <set> <span>
-    <string> <string_view> <tl/expected.hpp> <unordered_map> <variant> <vector>
+    <algorithm> <array> <chrono> <deque> <expected> <filesystem> <functional> <map> <memory> <mutex> <optional> <set>
+    <span> <string> <string_view> <unordered_map> <variant> <vector>
     <boost/json.hpp> <fmt/format.h> <google/protobuf/message.h> ${ARGN})
 endfunction()
 

@@ -1,5 +1,10 @@
 # The Debian package: `./dev package`.
 install(TARGETS dkron RUNTIME DESTINATION bin)
+install(FILES ${DKRON_RUNTIME_LIBRARIES} DESTINATION lib/dkron)
+install(CODE [[
+  execute_process(COMMAND patchelf --set-rpath "${CMAKE_INSTALL_PREFIX}/lib/dkron"
+                          "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/bin/dkron" COMMAND_ERROR_IS_FATAL ANY)
+]])
 install(FILES dkron.service dkron-jobs.service DESTINATION lib/systemd/system)
 install(FILES dkron.yml DESTINATION share/dkron)
 install(PROGRAMS package-hook DESTINATION share/dkron)

@@ -15,7 +15,7 @@ constexpr std::uint16_t kDefaultHttpPort = 8080;
 constexpr std::uint16_t kDefaultGossipPort = 8946;
 constexpr std::string_view kLoopback = "127.0.0.1";
 
-tl::unexpected<Error> no_serf(const std::string& reason) {
+std::unexpected<Error> no_serf(const std::string& reason) {
   return fail(ErrorCode::InvalidArgument, "agent: Can not setup serf, " + reason);
 }
 

@@ -75,7 +75,7 @@ Result<void> SecretStore::set_managed_keys(std::string text) {
 }
 
 Result<void> SecretStore::load_table(const store::Reader& reader) {
-  return state::load_secret_table(reader).map(
+  return state::load_secret_table(reader).transform(
       [this](secrets::SecretTable table) { vault_.table() = std::move(table); });
 }
 

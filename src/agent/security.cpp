@@ -80,7 +80,7 @@ Result<void> Security::open() {
 }
 
 Result<void> Security::load(const store::Reader& reader) {
-  return state::load_access_table(reader).map(
+  return state::load_access_table(reader).transform(
       [this](auth::AccessTable table) { authenticator_.table() = std::move(table); });
 }
 

@@ -108,7 +108,8 @@ class ServerDaemon final : public Daemon {
     const Path& data = config().data_dir;
     note_backup_location(config());
     auto opened = recover::recover_before_start(starting_server(core_));
-    if (opened) opened = recover::read_fence(data).map([this](auto fence) { fence_ = fence; });
+    if (opened)
+      opened = recover::read_fence(data).transform([this](auto fence) { fence_ = fence; });
     if (opened && !fence_) {
       joins_only_ = recover::joins_only(data);
       rescue_.emplace(core_);
@@ -118,7 +119,7 @@ class ServerDaemon final : public Daemon {
         tap = std::bind_front(&archive::EntryBuffer::add, backup_entries_);
       opened = server::Replica::open(core_.loop(), data / "store",
                                      raft_options(core_, instruments_.raft(), joins_only_), tap)
-                   .map([this](auto replica) { replica_ = std::move(replica); });
+                   .transform([this](auto replica) { replica_ = std::move(replica); });
       if (opened) rescue_->guard(*replica_);
     }
     if (opened) return {};

@@ -145,11 +145,9 @@ std::string ServiceManager::status_line(const std::string& status) const {
   if (drain_until_) text = "Stopping";
   text.resize(std::min(text.size(), kServiceStatusLimitBytes));
   // A line break would start another field, and systemd ignores a status that is not UTF-8.
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' '; }, ' ');
   if (!model::is_valid_utf8(text))
-    std::ranges::replace_if(
-        text, [](unsigned char c) { return c > '~'; }, '?');
+    std::ranges::replace_if(text, [](unsigned char c) { return c > '~'; }, '?');
   return "STATUS=" + text + "\n";
 }
 

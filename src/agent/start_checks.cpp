@@ -124,7 +124,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
   if (config.server) check_listener_host("http-addr", addresses.http.host, warnings);
   auto checked = check_certificate_files(config, warnings);
   if (checked) checked = check_node_security(config, addresses);
-  if (checked) checked = read_secrets_keys(config, warnings).map([](const auto&) {});
+  if (checked) checked = read_secrets_keys(config, warnings).transform([](const auto&) {});
   if (checked && config.server) checked = check_security_files(config);
   if (checked) checked = check_data_path(config.data_dir);
   if (checked) checked = check_job_directory(config);

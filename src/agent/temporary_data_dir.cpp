@@ -29,7 +29,7 @@ Result<UniqueFd> lock_private_directory(const Path& path) {
   }
   auto directory = open_file(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (!directory) return directory;
-  struct stat status {};
+  struct stat status{};
   if (::fstat(directory->get(), &status) != 0 || status.st_uid != ::geteuid() ||
       (status.st_mode & 077U) != 0)
     return fail(ErrorCode::Conflict, path.string() + " is not private to this user");

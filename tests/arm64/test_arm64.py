@@ -46,7 +46,8 @@ class Arm64(unittest.TestCase):
         server.wait_finished("greet")
         server.stop()
         server.start().set_job("only-in-the-log")
-        emulated = ["qemu-aarch64", "-E", f"LD_PRELOAD={BUILD / 'aio.so'}", self.directory / "usr/bin/dkron"]
+        emulated = ["qemu-aarch64", "-E", f"LD_PRELOAD={BUILD / 'aio.so'}",
+                    "-E", f"LD_LIBRARY_PATH={self.directory / 'usr/lib/dkron'}", self.directory / "usr/bin/dkron"]
         for runs, program in ((2, emulated), (3, None)):
             before = server.get("/v1/jobs"), server.executions("greet")
             server.kill()

@@ -46,7 +46,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(discovery::parse_azure_interfaces(text, "role", "dkron", 8946));
   check(discovery::parse_azure_interfaces(text, "", "", 8946));
   if (const auto account = cloud::parse_service_account(text)) {
-    cloud::make_google_assertion(*account, "scope", Instant::from_unix(0));
+    (void)cloud::make_google_assertion(*account, "scope", Instant::from_unix(0));
   }
   if (const auto url = cloud::split_api_url(text); url && !url->path.starts_with('/')) {
     std::abort();

@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   yamux.write(stream, rpc.dispense(0));
   const auto fed = yamux.feed(bytes, [&](std::uint32_t id, std::string_view part) {
     require(id == stream);
-    return rpc.feed(part).map([](const auto&) {});
+    return rpc.feed(part).transform([](const auto&) {});
   });
   require(fed || !fed.error().message.empty());
   return 0;

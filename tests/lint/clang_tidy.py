@@ -13,6 +13,7 @@ import re
 import shlex
 import subprocess
 
+CLANG_VERSION = 22
 # The groups of src/ that share a unit. Each folder has its own namespace, so their private names do not clash.
 SHARED_UNITS = {
     "engine": "core storage coordination",
@@ -21,18 +22,6 @@ SHARED_UNITS = {
 }
 # Two files with an entry point cannot share a unit.
 ENTRY_POINT = re.compile(r"^(int main|extern \"C\" int LLVMFuzzerTestOneInput)\(", re.MULTILINE)
-# Checks that .clang-tidy's patterns select in version 19 only. They are off, so that both versions agree.
-ADDED_AFTER_16 = """
-    bugprone-casting-through-void bugprone-chained-comparison bugprone-compare-pointer-to-member-virtual-function
-    bugprone-crtp-constructor-accessibility bugprone-empty-catch bugprone-inc-dec-in-conditions
-    bugprone-incorrect-enable-if bugprone-multi-level-implicit-pointer-conversion
-    bugprone-multiple-new-in-one-expression bugprone-non-zero-enum-to-bool-conversion
-    bugprone-optional-value-conversion bugprone-pointer-arithmetic-on-polymorphic-object
-    bugprone-return-const-ref-from-parameter bugprone-suspicious-stringview-data-usage
-    bugprone-switch-missing-default-case bugprone-unique-ptr-array-mismatch bugprone-unsafe-functions
-    bugprone-unused-local-non-trivial-variable performance-avoid-endl performance-enum-size
-    performance-noexcept-destructor performance-noexcept-swap
-""".split()
 
 
 def find_unit_name(name: str) -> str:
@@ -54,7 +43,9 @@ def group_into_units(root: pathlib.Path, files: list[str]) -> dict[str, list[str
 
 def read_flags(build: pathlib.Path) -> list[str]:
     """Returns the include paths and definitions of all targets. The build's other flags are specific to GCC."""
-    flags = {"-std=c++20": None}
+    # Left alone, clang takes the standard library of Debian's GCC.
+    libgcc = subprocess.run(["g++", "-print-libgcc-file-name"], capture_output=True, text=True, check=True).stdout
+    flags = dict.fromkeys(["-std=c++23", f"--gcc-install-dir={pathlib.Path(libgcc.strip()).parent}"])
     for entry in json.loads((build / "compile_commands.json").read_text()):
         words = shlex.split(entry["command"].replace("-isystem ", "-isystem"))
         flags.update(dict.fromkeys(word for word in words if word.startswith(("-I", "-isystem", "-D"))))
@@ -63,9 +54,8 @@ def read_flags(build: pathlib.Path) -> list[str]:
 
 
 class ClangTidy:
-    def __init__(self, root: pathlib.Path, build: pathlib.Path, version: str) -> None:
+    def __init__(self, root: pathlib.Path, build: pathlib.Path) -> None:
         self.root = root
-        self.version = version
         self.flags = read_flags(build)
         self.directory = build / "lint"
         self.directory.mkdir(exist_ok=True)
@@ -75,10 +65,8 @@ class ClangTidy:
         paths = [self.root / file for file in files]
         unit.write_text("".join(f'#include "{path}"  // NOLINT(bugprone-suspicious-include)\n' for path in paths))
         own_files = "(^|/)(" + "|".join(re.escape(file) for file in files) + ")$"
-        command = [f"clang-tidy-{self.version}", "--quiet", f"--config-file={self.root / '.clang-tidy'}",
+        command = [f"clang-tidy-{CLANG_VERSION}", "--quiet", f"--config-file={self.root / '.clang-tidy'}",
                    f"--header-filter={own_files}", str(unit), "--", *self.flags]
-        if self.version != "16":
-            command.insert(1, "--checks=" + ",".join(f"-{check}" for check in ADDED_AFTER_16))
         passed, digest = unit.with_suffix(".passed"), self.digest(unit, paths, command)
         if passed.exists() and passed.read_text() == digest:
             return subprocess.CompletedProcess(command, 0, "")
@@ -89,7 +77,7 @@ class ClangTidy:
 
     def digest(self, unit: pathlib.Path, paths: list[pathlib.Path], command: list[str]) -> str:
         """Covers the files themselves as well as the preprocessed unit, which lacks their NOLINT comments."""
-        preprocessed = subprocess.run([f"clang++-{self.version}", "-E", *self.flags, str(unit)], capture_output=True)
+        preprocessed = subprocess.run([f"clang++-{CLANG_VERSION}", "-E", *self.flags, str(unit)], capture_output=True)
         digest = hashlib.sha256(preprocessed.stdout + preprocessed.stderr + shlex.join(command).encode())
         for path in [self.root / ".clang-tidy", *paths]:
             digest.update(path.read_bytes())

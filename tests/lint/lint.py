@@ -6,7 +6,6 @@ import functools
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 from collections.abc import Callable
@@ -17,6 +16,7 @@ import new_files
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SKIPPED = 77
+CLANG_FORMAT = f"clang-format-{clang_tidy.CLANG_VERSION}"
 LANGUAGES = {".cpp": "c++", ".h": "c++", ".py": "python", ".sh": "shell",
              ".ts": "typescript", ".tsx": "typescript", ".js": "typescript", ".mjs": "typescript"}
 # The only Python below tests/ that is tooling rather than test code, and therefore has types.
@@ -40,11 +40,6 @@ def needs_types(name: str) -> bool:
     return not is_test_code and not pathlib.PurePath(name).name.startswith("test_")
 
 
-def find_clang_version() -> str:
-    """Debian 12 has clang 16, Debian 13 has clang 19."""
-    return "19" if shutil.which("clang-tidy-19") else "16"
-
-
 def run_tool(command: list[str], files: list[str], directory: pathlib.Path) -> subprocess.CompletedProcess[str]:
     return subprocess.run([*command, *(str(ROOT / name) for name in files)], cwd=directory, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True)
@@ -55,8 +50,7 @@ def plan_checks(files: list[str], build: pathlib.Path) -> dict[str, Check]:
     def written_in(language: str) -> list[str]:
         return [name for name in files if language_of(ROOT / name) == language]
 
-    version = find_clang_version()
-    tidy = clang_tidy.ClangTidy(ROOT, build, version)
+    tidy = clang_tidy.ClangTidy(ROOT, build)
     checks: dict[str, Check] = {f"clang-tidy {name}": functools.partial(tidy.check, name, unit)
                                 for name, unit in clang_tidy.group_into_units(ROOT, written_in("c++")).items()}
     tools = [
@@ -65,11 +59,8 @@ def plan_checks(files: list[str], build: pathlib.Path) -> dict[str, Check]:
         (["node_modules/.bin/eslint", "--max-warnings=0"], written_in("typescript"), ROOT / "ui"),
         (["flake8"], written_in("python"), ROOT),
         (["shellcheck"], written_in("shell"), ROOT),
+        ([CLANG_FORMAT, "--dry-run", "-Werror"], written_in("c++"), ROOT),
     ]
-    if version == "16":
-        tools.append((["clang-format-16", "--dry-run", "-Werror"], written_in("c++"), ROOT))
-    else:
-        print(f"lint: the formatting is not checked, because clang-format {version} formats differently from 16")
     for command, selected, directory in tools:
         if selected:
             checks[pathlib.PurePath(command[0]).name] = functools.partial(run_tool, command, selected, directory)
@@ -111,7 +102,7 @@ def main() -> int:
 
     if arguments.format:
         sources = [str(ROOT / name) for name in files if language_of(ROOT / name) == "c++"]
-        return subprocess.call([f"clang-format-{find_clang_version()}", "-i", *sources]) if sources else 0
+        return subprocess.call([CLANG_FORMAT, "-i", *sources]) if sources else 0
     checks = plan_checks(files, arguments.build.resolve())
     failures = run_checks(checks)
     print(f"lint: {len(files)} new files, {failures} of {len(checks)} checks failed")

@@ -104,7 +104,7 @@ class Units(InDirectory):
         self.write("build/compile_commands.json", json.dumps([{"command": f"c++ -I{self.root}/src -c x.cpp"}]))
         self.write("src/old.h", "inline int* old_pointer() { return 0; }\n")
         self.write("src/new.cpp", '#include "old.h"\n')
-        tidy = clang_tidy.ClangTidy(self.root, self.root / "build", lint.find_clang_version())
+        tidy = clang_tidy.ClangTidy(self.root, self.root / "build")
         self.assertEqual(tidy.check("src", ["src/new.cpp"]).returncode, 0)
         self.write("src/new.cpp", '#include "old.h"\nint* new_pointer() { return 0; }\n')
         result = tidy.check("src", ["src/new.cpp"])

@@ -7,6 +7,7 @@ It needs root.
 
 import base64
 import os
+import pathlib
 import re
 import shlex
 import signal
@@ -125,7 +126,9 @@ class Pod(Server):
                 value = expand(entry.get("value", ""))  # The API server omits an empty one.
             variables[entry["name"]] = value
 
+        runtime = str(pathlib.Path(BINARY).resolve().with_name("runtime"))  # See cmake/dkron_runtime.cmake.
         lines = [["mount", "--bind", "-o", "ro", BINARY, "usr/local/bin/dkron"],
+                 ["mkdir", "-p", "." + runtime], ["mount", "--bind", "-o", "ro", runtime, "." + runtime],
                  ["mount", "--bind", "-o", "ro", str(self.kubelet.hosts_file), "etc/hosts"]]
         for mount in container.get("volumeMounts", []):
             target = "." + mount["mountPath"]

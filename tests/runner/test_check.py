@@ -13,7 +13,7 @@ from check import check, parse_arguments
 from suites import Suite, is_in_check
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sample C)
 enable_testing()
 include(dkron_test_inputs)

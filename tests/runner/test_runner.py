@@ -99,7 +99,7 @@ class Suites(unittest.TestCase):
 
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sample NONE)
 enable_testing()
 add_custom_target(good COMMAND touch built)

@@ -7,6 +7,8 @@
 
 namespace dkron::sim {
 
+BootstrapHost::BootstrapHost(SimTime& time, Random& random) : disk(time, random) {}
+
 // Remembers the payloads that it has applied. A restart replays the log.
 class BootstrapServer::Machine final : public raft::StateMachine {
  public:
@@ -29,7 +31,7 @@ class BootstrapServer::Machine final : public raft::StateMachine {
   Result<void> snapshot_received(std::string_view) override { return none(); }
 
  private:
-  static tl::unexpected<Error> none() { return fail(ErrorCode::Unsupported, "no snapshots"); }
+  static std::unexpected<Error> none() { return fail(ErrorCode::Unsupported, "no snapshots"); }
   std::uint64_t index_ = 0;
 };
 

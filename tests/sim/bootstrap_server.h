@@ -22,7 +22,7 @@ class BootstrapServer;
 
 // What outlives the process of a server.
 struct BootstrapHost {
-  BootstrapHost(SimTime& time, Random& random) : disk(time, random) {}
+  BootstrapHost(SimTime& time, Random& random);
   SimDisk disk;
   int expect = 0;
   int port = 6868;

@@ -45,7 +45,7 @@ class FencingMachine final : public raft::StateMachine {
   Result<void> snapshot_received(std::string_view) override { return no_files(); }
 
  private:
-  static tl::unexpected<Error> no_files() { return fail(ErrorCode::Unsupported, "no files"); }
+  static std::unexpected<Error> no_files() { return fail(ErrorCode::Unsupported, "no files"); }
   void apply_to_store(const raft::Command& command);
 
   const Task on_replaced_;

@@ -82,7 +82,7 @@ recover::EpochGuard::Services RaftProcess::guard_services() {
     raft_.propose(
         {{static_cast<std::uint16_t>(write.kind), 1, 0, write.payload}},
         [done](const auto& outcomes) {
-          done(outcomes.map([](const auto&) { return std::string(); }));
+          done(outcomes.transform([](const auto&) { return std::string(); }));
         },
         false);
   };

@@ -68,9 +68,7 @@ constexpr Generator kGenerators[] = {
      }},
     {"timezone", 8, [](Draw& d) { d.job.timezone = "Europe/Berlin"; }},
     {"dst_policy", 8,
-     [](Draw& d) {
-       d.job.dst_policy = d.pick({"reference", "run_once_after_gap", "skip"});
-     }},
+     [](Draw& d) { d.job.dst_policy = d.pick({"reference", "run_once_after_gap", "skip"}); }},
     {"jitter", 6, [](Draw& d) { d.job.jitter = seconds(d.random.below(20)); }},
     {"only_on", 8,
      [](Draw& d) {
@@ -93,10 +91,7 @@ constexpr Generator kGenerators[] = {
     {"disabled", 15, [](Draw& d) { d.job.disabled = true; }},
     {"ephemeral", 20, [](Draw& d) { d.job.ephemeral = true; }},
     {"tags", 1, [](Draw& d) { d.job.tags = random_tags(d); }},
-    {"pool", 3,
-     [](Draw& d) {
-       d.job.pool = d.pick({"small", "paced"});
-     }},
+    {"pool", 3, [](Draw& d) { d.job.pool = d.pick({"small", "paced"}); }},
     {"priority", 4, [](Draw& d) { d.job.priority = d.count(3); }},
     {"placement", 4,
      [](Draw& d) {
@@ -180,14 +175,8 @@ constexpr Generator kGenerators[] = {
        if (!d.job.needs.empty()) d.job.max_wait = seconds(d.count(20));
      }},
     {"retries", 1, [](Draw& d) { d.job.retries = d.count(4) - 1; }},
-    {"retry", 6,
-     [](Draw& d) {
-       d.job.retry_pauses = {seconds(1), 300, seconds(4), 50};
-     }},
-    {"retry_on", 6,
-     [](Draw& d) {
-       d.job.retry_on = {d.pick({"lost", "lost", "1-9"})};
-     }},
+    {"retry", 6, [](Draw& d) { d.job.retry_pauses = {seconds(1), 300, seconds(4), 50}; }},
+    {"retry_on", 6, [](Draw& d) { d.job.retry_on = {d.pick({"lost", "lost", "1-9"})}; }},
     {"retry_node", 4, [](Draw& d) { d.job.retry_node = "other"; }},
     {"max_run_time", 6, [](Draw& d) { d.job.max_run_time = d.up_to(seconds(5)); }},
     {"stop_on_failure", 12, [](Draw& d) { d.job.stop_on_failure = true; }},
@@ -202,9 +191,7 @@ constexpr Generator kGenerators[] = {
     {"expect_success_within", 5,
      [](Draw& d) { d.job.expect_success_within = seconds(d.count(120)); }},
     {"notify_on", 4,
-     [](Draw& d) {
-       d.job.notify_on = {d.pick({"too_long", "too_long", "late", "missed"})};
-     }},
+     [](Draw& d) { d.job.notify_on = {d.pick({"too_long", "too_long", "late", "missed"})}; }},
     {"late_after", 1,
      [](Draw& d) {
        if (d.notifies("late")) d.job.late_after = seconds(d.count(10));
@@ -222,9 +209,7 @@ constexpr Generator kGenerators[] = {
     {"keep_executions", 10, [](Draw& d) { d.job.keep_executions = d.count(20); }},
     {"executor", 1, [](Draw& d) { d.job.executor = "shell"; }},
     {"executor_config", 4,
-     [](Draw& d) {
-       d.job.executor_config = model::StringMap{{"command", "true"}};
-     }},
+     [](Draw& d) { d.job.executor_config = model::StringMap{{"command", "true"}}; }},
     {"outputs", 4,
      [](Draw& d) {
        d.job.executor_config = model::StringMap{{"command", kPrintJsonCommand}};
@@ -234,21 +219,14 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        d.job.inputs = {{kUserValueName, model::DeclaredInput{false, "fast", {"fast", "full"}}}};
      }},
-    {"secrets", 20,
-     [](Draw& d) {
-       d.job.secrets = {{{"PASSWORD", "missing"}}, {}};
-     }},
+    {"secrets", 20, [](Draw& d) { d.job.secrets = {{{"PASSWORD", "missing"}}, {}}; }},
     {"processors", 8,
-     [](Draw& d) {
-       d.job.processors = {{"log", model::StringMap{{"forward", "true"}}}};
-     }},
+     [](Draw& d) { d.job.processors = {{"log", model::StringMap{{"forward", "true"}}}}; }},
     {"owner", 1, [](Draw& d) { d.job.owner = d.context.mark; }},
     {"description", 8, [](Draw& d) { d.job.description = d.context.mark; }},
     {"owner_email", 8, [](Draw& d) { d.job.owner_email = "ops@example.com"; }},
     {"metadata", 8,
-     [](Draw& d) {
-       d.job.metadata = model::StringMap{{"team", d.pick({"data", "web"})}};
-     }},
+     [](Draw& d) { d.job.metadata = model::StringMap{{"team", d.pick({"data", "web"})}}; }},
 };
 
 }  // namespace

@@ -199,8 +199,7 @@ void ReplicationSimulation::cut_off_all() {
   });
   pass(any_duration(random_, seconds(1), minutes(1)));
   network_.heal();
-  expect(
-      "a leader is elected", [this] { return find_leader() != nullptr; }, kLeaderWithin);
+  expect("a leader is elected", [this] { return find_leader() != nullptr; }, kLeaderWithin);
 }
 
 void ReplicationSimulation::stall_one_disk() {

@@ -11,7 +11,7 @@ struct Listener final : rpc::RemoteRun {
   std::shared_ptr<Handlers> handlers;
 };
 
-tl::unexpected<Error> broken() {
+std::unexpected<Error> broken() {
   return fail(ErrorCode::OutcomeUnknown, "the connection broke");
 }
 

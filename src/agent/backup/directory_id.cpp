@@ -14,7 +14,7 @@ constexpr std::size_t kDirectoryIdLimitBytes = 64;
 
 // Not the device, whose number can change with a reboot.
 std::string identify_directory(const Path& directory) {
-  struct statx status {};
+  struct statx status{};
   if (::statx(AT_FDCWD, directory.c_str(), 0, STATX_INO | STATX_BTIME, &status) != 0) return "\n";
   return fmt::format("{} {}\n", status.stx_ino, status.stx_btime.tv_sec);
 }

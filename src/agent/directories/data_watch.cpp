@@ -68,7 +68,7 @@ std::optional<std::string> DataWatch::find_loss() {
 std::optional<std::string> DataWatch::check(Watched& watched) const {
   const Entry& entry = watched.entry;
   const Path path = directory_ / entry.name;
-  struct stat current {};
+  struct stat current{};
   if (::stat(path.c_str(), &current) != 0) {
     if (!watched.was_seen || !means_gone(errno)) return std::nullopt;
     // In this order, because the successor may take its place between the two lookups.
@@ -83,7 +83,7 @@ std::optional<std::string> DataWatch::check(Watched& watched) const {
     watched.original = UniqueFd(::open(path.c_str(), O_PATH | O_CLOEXEC));
     return std::nullopt;
   }
-  struct stat original {};
+  struct stat original{};
   if (::fstat(watched.original.get(), &original) != 0 ||
       (original.st_dev == current.st_dev && original.st_ino == current.st_ino))
     return std::nullopt;

@@ -44,7 +44,7 @@ Result<void> check_apart(const config::Config& config, const Path& directory) {
 }
 
 Result<Path> make_job_directory(const config::Config& config, const Path& setting) {
-  const Path directory = absolute_path(setting);
+  Path directory = absolute_path(setting);
   DK_TRY(check_apart(config, directory));
   auto made = make_directories(directory);
   if (made && ::faccessat(AT_FDCWD, (directory / ".").c_str(), R_OK | X_OK, AT_EACCESS) != 0)
@@ -71,13 +71,13 @@ Error as_job_dir_error(Error error) {
 }  // namespace
 
 Result<void> check_job_directory(const config::Config& config) {
-  return check_apart(config, absolute_path(config.job_dir)).map_error(as_job_dir_error);
+  return check_apart(config, absolute_path(config.job_dir)).transform_error(as_job_dir_error);
 }
 
 Result<Path> open_job_directory(const config::Config& config) {
   if (!config.job_dir.empty()) {
     DK_ASSIGN(Path directory,
-              make_job_directory(config, config.job_dir).map_error(as_job_dir_error));
+              make_job_directory(config, config.job_dir).transform_error(as_job_dir_error));
     log_job_directory(directory, "job-dir");
     return directory;
   }

@@ -24,7 +24,7 @@ std::vector<Path> rescue_paths(const config::Config& config) {
   std::vector<Path> paths{"/var/tmp/" + name, "/tmp/" + name};
   // The unit has systemd create it. With PrivateTmp, the others are deleted when the service stops.
   const Path state_directory = "/var/lib/dkron-rescue";
-  struct stat status {};
+  struct stat status{};
   if (::stat(state_directory.c_str(), &status) == 0 && status.st_uid == ::geteuid())
     paths.insert(paths.begin(), state_directory / "server");
   return paths;
@@ -56,7 +56,7 @@ Result<Path> RescueDirectory::save(const store::Reader& state, const archive::Me
   DK_TRY(make_directories(directory_));
   DK_ASSIGN(const auto scratch, Scratch::make(directory_));
   const Path draft = scratch->path() / "snapshot";
-  const Path path = file(fmt::format("-{}.snapshot", meta.cluster_id));
+  Path path = file(fmt::format("-{}.snapshot", meta.cluster_id));
   DK_ASSIGN(const UniqueFd output, open_file(draft, O_CREAT | O_EXCL | O_WRONLY));
   DK_ASSIGN(const archive::Meta written, archive::write(state, meta, output.get(), path));
   const auto earlier = archive::Reader::open(path);
@@ -79,7 +79,7 @@ std::vector<Path> RescueDirectory::snapshots() const {
 }
 
 bool RescueDirectory::is_in_memory() const {
-  struct statfs status {};
+  struct statfs status{};
   return ::statfs(directory_.c_str(), &status) == 0 && status.f_type == TMPFS_MAGIC;
 }
 

@@ -14,7 +14,7 @@ constexpr Instant kEarliestTrueTime = Instant::from_unix(1'767'225'600);  // 202
 }  // namespace
 
 MachineClock read_machine_clock(Instant now) {
-  struct sysinfo machine {};
+  struct sysinfo machine{};
   timex status{};
   const int state = ntp_adjtime(&status);  // Without modes, it only reads.
   return {now, sysinfo(&machine) == 0 ? seconds(machine.uptime) : kTimeToSynchronize,

@@ -102,7 +102,7 @@ Result<void> FencedDaemon::open_api() {
   services.data_directory = config.data_dir;
   services.recovery = &role_->online().coordinator();
   api_.emplace(std::move(services), core_.security().api_access());
-  return listen_for_api(core_, *api_).map([this](auto http) { http_ = std::move(http); });
+  return listen_for_api(core_, *api_).transform([this](auto http) { http_ = std::move(http); });
 }
 
 void FencedDaemon::warn() {

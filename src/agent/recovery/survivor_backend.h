@@ -55,7 +55,7 @@ class SurvivorBackend final : public api::ClusterBackend,
   bool is_paused() const override { return false; }
 
   void busy(std::function<void(api::Busy)> done) override {
-    done({core_.own_runs().runs().running(), no_leader().value().message});
+    done({core_.own_runs().runs().running(), no_leader().error().message});
   }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t, std::uint64_t,
                    OnOutput done) override {
@@ -69,7 +69,7 @@ class SurvivorBackend final : public api::ClusterBackend,
   api::Health health() const override {
     api::Health health;
     health.raft_state = raft_state_;
-    health.why_not_ready = no_leader().value().message;
+    health.why_not_ready = no_leader().error().message;
     const std::string& name = core_.config().node_name;
     health.no_leader = raft_state_ == "fenced"
                            ? cluster::make_finding("server_fenced", name, health.why_not_ready)
@@ -94,7 +94,7 @@ class SurvivorBackend final : public api::ClusterBackend,
   }
 
  private:
-  tl::unexpected<Error> no_leader() const { return fail(calls_.refusal().error()); }
+  std::unexpected<Error> no_leader() const { return fail(calls_.refusal().error()); }
 
   Core& core_;
   recover::WaitingCalls& calls_;

@@ -13,7 +13,7 @@ bool affects_bootstrap(const Peer& peer) {
   return peer.is_passive ? !peer.cluster_id.empty() : !peer.is_standby;
 }
 
-tl::unexpected<Error> refuse(std::string why) {
+std::unexpected<Error> refuse(std::string why) {
   return fail(ErrorCode::Conflict, std::move(why));
 }
 

@@ -33,7 +33,7 @@ std::uint64_t epoch_of(const gossip::Tags& tags) {
 }
 
 // Of the same cluster, so others may go on speaking of it.
-tl::unexpected<Error> before_recovery(std::string why) {
+std::unexpected<Error> before_recovery(std::string why) {
   return fail(ErrorCode::InvalidArgument, std::move(why));
 }
 

@@ -120,7 +120,7 @@ Result<> Service::open(Options options, Serf::Handlers handlers) {
 }
 
 Result<> Service::set_managed_keys(std::vector<std::string> keys) {
-  return Keyring::make(std::move(keys)).map([this](Keyring keyring) {
+  return Keyring::make(std::move(keys)).transform([this](Keyring keyring) {
     keyring.set_managed();
     keyring_.value() = std::move(keyring);
   });

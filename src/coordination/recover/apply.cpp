@@ -16,7 +16,7 @@
 namespace dkron::recover {
 namespace {
 
-tl::unexpected<Error> conflict(std::string text) {
+std::unexpected<Error> conflict(std::string text) {
   return fail(ErrorCode::Conflict, std::move(text));
 }
 

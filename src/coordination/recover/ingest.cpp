@@ -17,7 +17,7 @@ namespace {
 
 constexpr const char* kWay = "peers.json";  // Of the record.
 
-tl::unexpected<Error> failed(const Error& error, std::string_view what) {
+std::unexpected<Error> failed(const Error& error, std::string_view what) {
   return fail(error.code, "recovery failed" + std::string(what) + ": " + error.message);
 }
 

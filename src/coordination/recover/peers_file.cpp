@@ -22,8 +22,8 @@ struct Entry {
   bool non_voter = false;
 };
 
-tl::unexpected<Error> wrong_type(std::string_view text, const JsonValue& value,
-                                 std::string_view into) {
+std::unexpected<Error> wrong_type(std::string_view text, const JsonValue& value,
+                                  std::string_view into) {
   return invalid("json: cannot unmarshal " + std::string(kind_name(value)) + " into Go " +
                  std::string(into) + " (" + position_in(text, value.offset_in(text)).to_string() +
                  ")");

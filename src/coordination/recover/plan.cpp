@@ -16,7 +16,7 @@ namespace {
 
 constexpr int kPlanFormat = 2;
 
-tl::unexpected<Error> no(std::string text) {
+std::unexpected<Error> no(std::string text) {
   return fail(ErrorCode::InvalidArgument, std::move(text));
 }
 

@@ -35,7 +35,7 @@ bool has_intact_secret(const JoinToken& token) {
          token_checksum(token.authority + token.secret.substr(0, end));
 }
 
-tl::unexpected<Error> damaged_token(std::string_view sign) {
+std::unexpected<Error> damaged_token(std::string_view sign) {
   return invalid(
       fmt::format("the join token is truncated or mistyped ({}); copy the whole output of `dkron "
                   "join-token create`",

@@ -61,7 +61,7 @@ void Keeper::update(CredentialStore::Change change, OnDone done) {
         before->keys().SerializeAsString() != view_->keys().SerializeAsString()) {
       for (const auto& subscriber : subscribers_) subscriber(*before);
     }
-    if (done) done(view.map([](const ViewPtr&) {}));
+    if (done) done(view.transform([](const ViewPtr&) {}));
   };
   const auto work = [this, change = std::move(change)] { return store_change(change); };
   if (!run_on_worker(disk_, loop_, work, then))

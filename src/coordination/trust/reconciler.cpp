@@ -53,7 +53,7 @@ OnDone Reconciler::after_step() {
 bool Reconciler::submit(state::Write write) {
   services_.control.submit(std::move(write),
                            [done = after_step()](const Result<std::string>& written) {
-                             done(written.map([](const std::string&) {}));
+                             done(written.transform([](const std::string&) {}));
                            });
   return true;
 }

@@ -14,7 +14,7 @@ namespace json = boost::json;
 
 constexpr std::size_t kServersLimit = 1'000;
 
-tl::unexpected<Error> unreadable(const std::string& why) {
+std::unexpected<Error> unreadable(const std::string& why) {
   return fail(ErrorCode::Corrupt, "meta.json " + why);
 }
 

@@ -90,10 +90,10 @@ class FileReader final : public Reader {
   }
 
  private:
-  static tl::unexpected<Error> damaged(const std::string& what) {
+  static std::unexpected<Error> damaged(const std::string& what) {
     return fail(ErrorCode::Corrupt, "the snapshot is damaged: " + what);
   }
-  tl::unexpected<Error> unreadable() const {
+  std::unexpected<Error> unreadable() const {
     const char* text = archive_error_string(archive_.get());
     return damaged(text == nullptr ? "the file is truncated" : text);
   }

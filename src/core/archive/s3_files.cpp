@@ -96,13 +96,13 @@ Result<void> upload_and_check(S3Client& client, const Path& file, const std::str
   DK_ASSIGN(auto first, read_next());
   const Result<void> sent =
       first.size() < kS3PartBytes
-          ? client.send({"PUT", key, {}, std::move(first)}).map([](const auto&) {})
+          ? client.send({"PUT", key, {}, std::move(first)}).transform([](const auto&) {})
           : upload_in_parts(client, key, std::move(first), read_next);
   return sent ? check_object(client, key, hash.hex()) : sent;
 }
 
-tl::unexpected<Error> s3_failure(std::string_view action, const config::S3Location& location,
-                                 const Error& error) {
+std::unexpected<Error> s3_failure(std::string_view action, const config::S3Location& location,
+                                  const Error& error) {
   return fail(ErrorCode::Io, fmt::format("cannot {} {}: {}", action, location.url(), error.message),
               error.detail);
 }

@@ -27,13 +27,13 @@ Result<std::vector<SnapshotFile>> SnapshotDestination::list_all_files() {
 
 Result<Meta> SnapshotDestination::read_meta(const SnapshotFile& file) {
   const auto meta_of = [](const std::unique_ptr<Reader>& reader) { return reader->meta(); };
-  if (!prefix_) return Reader::open(file.path).map(meta_of);
+  if (!prefix_) return Reader::open(file.path).transform(meta_of);
   DK_TRY(login_.refresh(prefix_->bucket));
   // Enough for the first block that the reader unpacks.
   DK_ASSIGN(const auto start, login_.client().send({.method = "GET",
                                                     .key = prefix_->child(file.path.filename()).key,
                                                     .headers = {{"Range", "bytes=0-262143"}}}));
-  return Reader::open_bytes(start.body).map(meta_of);
+  return Reader::open_bytes(start.body).transform(meta_of);
 }
 
 Result<std::vector<StoredSnapshot>> SnapshotDestination::list() {

@@ -26,7 +26,7 @@ Source open_source_at(const Path& path) {
   return {Reader::open(path), path.string(), std::filesystem::file_size(path, ignored)};
 }
 
-tl::unexpected<Error> named(const std::string& name, const Error& error) {
+std::unexpected<Error> named(const std::string& name, const Error& error) {
   const bool is_named = name.empty() || error.message.starts_with(name);
   return fail(error.code, is_named ? error.message : name + ": " + error.message);
 }

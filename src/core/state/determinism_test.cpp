@@ -247,7 +247,9 @@ TEST(Determinism, what_a_kill_leaves_and_the_log_behind_it_give_the_same_rows) {
     log.push_back({source.next(whole)});
     ASSERT_TRUE(whole.try_apply(log.back()));
     ASSERT_TRUE(killed.try_apply(log.back()));
-    if (chance.below(10) == 0) killed.store.flush();
+    if (chance.below(10) == 0) {
+      ASSERT_TRUE(killed.store.flush());
+    }
     if (chance.below(20) != 0) continue;
     killed.store.crash();
     killed.restart();

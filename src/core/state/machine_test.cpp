@@ -235,7 +235,7 @@ store::SnapshotManifest manifest_of(const std::string& checkpoint) {
 TEST(Machine, refuses_hostile_manifests_and_keeps_its_state) {
   Bench bench;
   bench.set_job(job_named("a"));
-  bench.store.make_checkpoint("50");
+  ASSERT_TRUE(bench.store.make_checkpoint("50"));
   const auto before = bench.store.rows();
   std::vector<std::string> hostile = {"", "\xff\xff", std::string(1000, '\0')};
   for (const char* name :

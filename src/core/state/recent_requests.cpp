@@ -23,7 +23,7 @@ std::optional<store::RememberedOutcome> outcome_in(const store::RememberedOutcom
   return std::nullopt;
 }
 
-tl::unexpected<Error> unreadable_requests() {
+std::unexpected<Error> unreadable_requests() {
   return fail(ErrorCode::Corrupt, "store: unreadable row of recent requests");
 }
 

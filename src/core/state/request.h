@@ -124,9 +124,9 @@ std::function<void(Result<T>)> provide_response(OnResponse done) {
   return [done = std::move(done)](Result<T>&& result) {
     if (!result) return done(fail(std::move(result.error())));
     if constexpr (std::is_void_v<T>) {
-      done(Result<Response>(tl::in_place));
+      done(Result<Response>(std::in_place));
     } else {
-      done(Result<Response>(tl::in_place, std::move(*result)));
+      done(Result<Response>(std::in_place, std::move(*result)));
     }
   };
 }

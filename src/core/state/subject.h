@@ -165,7 +165,7 @@ std::span<const Subject> subjects();
 
 // Calls the hook of each subject that has it, in their order.
 template <class Hook, class... Arguments>
-Result<void> call_hooks(Hook Hooks::*hook, Arguments&&... arguments) {
+Result<void> call_hooks(Hook Hooks::* hook, Arguments&&... arguments) {
   for (const Subject& subject : subjects()) {
     if (subject.hooks.*hook != nullptr) DK_TRY((subject.hooks.*hook)(arguments...));
   }

@@ -52,7 +52,7 @@ Result<ClusterVersion> Txn::cluster_version() const {
 }
 
 Result<std::optional<RunnableJob>> Txn::find_runnable_job(std::uint64_t uid) {
-  Result<std::optional<RunnableJob>> job(tl::in_place, std::in_place);
+  Result<std::optional<RunnableJob>> job(std::in_place, std::in_place);
   if (const auto exists = read_runnable_job(uid, &**job); !exists) {
     job = fail(exists.error());
   } else if (!*exists) {

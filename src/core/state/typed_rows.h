@@ -29,7 +29,7 @@ Result<bool> read_into(const store::Reader& reader, std::string_view key,
 Result<bool> has_rows(const store::Reader& reader, std::string_view from, std::string_view to);
 Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix);
 
-inline tl::unexpected<Error> unreadable_row() {
+inline std::unexpected<Error> unreadable_row() {
   return fail(ErrorCode::Corrupt, "store: unreadable row");
 }
 
@@ -47,7 +47,7 @@ Result<void> parse_rows(const store::Reader& reader, const std::string& prefix, 
 template <class Message>
 Result<std::optional<Message>> find_message(const store::Reader& reader, std::string_view key) {
   // Parsed in place, because moving a message costs about as much as parsing it.
-  Result<std::optional<Message>> row(tl::in_place, std::in_place);
+  Result<std::optional<Message>> row(std::in_place, std::in_place);
   if (const auto exists = read_into(reader, key, &**row); !exists) {
     row = fail(exists.error());
   } else if (!*exists) {
@@ -59,7 +59,7 @@ Result<std::optional<Message>> find_message(const store::Reader& reader, std::st
 // A missing row reads as an empty message.
 template <class Message>
 Result<Message> read_message(const store::Reader& reader, std::string_view key) {
-  Result<Message> row(tl::in_place);
+  Result<Message> row(std::in_place);
   if (const auto exists = read_into(reader, key, &*row); !exists) row = fail(exists.error());
   return row;
 }

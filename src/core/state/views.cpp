@@ -293,7 +293,7 @@ Result<bool> awaits_result(const store::Reader& reader, const model::RunKey& run
       return true;
   }
   const std::string key = keys::execution(run.uid, run.group, node, run.attempt);
-  return read_message<store::Execution>(reader, key).map(&store::Execution::lost);
+  return read_message<store::Execution>(reader, key).transform(&store::Execution::lost);
 }
 
 Result<bool> has_run(const store::Reader& reader, std::uint64_t uid, std::int64_t group) {
@@ -388,7 +388,7 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
   work.decided_until = get_time(restore.decided_until());
   DK_ASSIGN(work.scheduler, read_scheduler(reader));
   DK_ASSIGN(work.pools, list_pools(reader));
-  DK_ASSIGN(work.cluster_version, read_cluster(reader).map(cluster_version_of));
+  DK_ASSIGN(work.cluster_version, read_cluster(reader).transform(cluster_version_of));
   DK_TRY(scan_prefix<store::WaitingTime>(reader, std::string(kWaitingTimeRows),
                                          [&work](std::string_view, const auto& waiting) {
                                            work.jobs_awaiting_needs.insert(waiting.uid());

@@ -3,7 +3,7 @@
 namespace dkron::auth {
 namespace {
 
-tl::unexpected<Error> unauthenticated(std::string message) {
+std::unexpected<Error> unauthenticated(std::string message) {
   return fail(ErrorCode::Unauthenticated, std::move(message));
 }
 

@@ -255,12 +255,12 @@ bool Grant::lists_concurrency_key(std::string_view key) const {
                       [key](auto& rule) { return matches_any(rule.concurrency_keys, key); });
 }
 
-tl::unexpected<Error> deny(const Principal& principal, const std::string& reason) {
+std::unexpected<Error> deny(const Principal& principal, const std::string& reason) {
   return fail(ErrorCode::Forbidden, "permission denied: " + principal.describe() + " " + reason);
 }
 
-tl::unexpected<Error> deny(const Principal& principal, Capability capability,
-                           std::string_view job) {
+std::unexpected<Error> deny(const Principal& principal, Capability capability,
+                            std::string_view job) {
   const bool has_two = capability == Capability::Trigger;
   return deny(principal, "lacks the " + quoted_capability(has_two ? Capability::Run : capability) +
                              " capability on job " + go::quote(job) +

@@ -102,7 +102,8 @@ bool may(const Principal& principal, Capability capability, std::string_view job
 unsigned capabilities_on(const Principal& principal, std::string_view job);
 
 // "permission denied: token ci " followed by `reason`.
-tl::unexpected<Error> deny(const Principal& principal, const std::string& reason);
-tl::unexpected<Error> deny(const Principal& principal, Capability capability, std::string_view job);
+std::unexpected<Error> deny(const Principal& principal, const std::string& reason);
+std::unexpected<Error> deny(const Principal& principal, Capability capability,
+                            std::string_view job);
 
 }  // namespace dkron::auth

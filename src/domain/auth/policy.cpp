@@ -85,9 +85,9 @@ class PolicyReader {
   // A list of patterns, or a single one.
   Result<void> read_globs(const JsonValue& value, std::vector<Glob>* globs) const {
     const auto add = [globs](Glob glob) { globs->push_back(std::move(glob)); };
-    if (!value.is(ValueKind::List)) return read_glob(value).map(add);
+    if (!value.is(ValueKind::List)) return read_glob(value).transform(add);
     for (const codec::JsonEntry entry : value) {
-      DK_TRY(read_glob(entry.value).map(add));
+      DK_TRY(read_glob(entry.value).transform(add));
     }
     return {};
   }

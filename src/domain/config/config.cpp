@@ -483,7 +483,7 @@ Result<Loaded> load(const Sources& sources, const ConfigCheck& check) {
   auto current = load_checked(file->values);
   if (current) return current;
   const auto passes = [&](const FileValues& values) {
-    return load_checked(values).map([](const Loaded&) {});
+    return load_checked(values).transform([](const Loaded&) {});
   };
   const auto values = without_new_errors(*file, passes, &start.warnings);
   return values ? load_checked(*values) : current;

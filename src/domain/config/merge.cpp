@@ -8,7 +8,7 @@
 namespace dkron::config {
 namespace {
 
-tl::unexpected<Error> wrong(std::string_view key, const std::string& why) {
+std::unexpected<Error> wrong(std::string_view key, const std::string& why) {
   return fail(ErrorCode::InvalidArgument, "'" + std::string(key) + "' " + why);
 }
 
@@ -137,7 +137,7 @@ List default_of(const Option& option) {
 }
 
 // One or more `'key' why`, a line each.
-tl::unexpected<Error> undecodable_lines(const std::string& lines) {
+std::unexpected<Error> undecodable_lines(const std::string& lines) {
   return fail(ErrorCode::InvalidArgument,
               "config: Error unmarshalling config: decoding failed due to the following error(s):"
               "\n\n" +
@@ -146,7 +146,7 @@ tl::unexpected<Error> undecodable_lines(const std::string& lines) {
 
 }  // namespace
 
-tl::unexpected<Error> undecodable(std::string_view key, const std::string& why) {
+std::unexpected<Error> undecodable(std::string_view key, const std::string& why) {
   return undecodable_lines("'" + std::string(key) + "' " + why);
 }
 

@@ -31,7 +31,7 @@ Result<Settings> merge(const Sources& sources, const FileValues& file,
                        std::span<const Option> options);
 
 // The reference's sentence around `'key' why`. Values are not shown: they may be secrets.
-tl::unexpected<Error> undecodable(std::string_view key, const std::string& why);
+std::unexpected<Error> undecodable(std::string_view key, const std::string& why);
 // From an error of check_value() or parse_duration(), without the value.
 std::string why_bad(Type type, const Error& error);
 

@@ -9,8 +9,8 @@
 namespace dkron::config {
 namespace {
 
-tl::unexpected<Error> parse_error(std::string_view function, std::string_view text,
-                                  std::string_view why) {
+std::unexpected<Error> parse_error(std::string_view function, std::string_view text,
+                                   std::string_view why) {
   return fail(ErrorCode::InvalidArgument,
               std::string(function) + ": parsing " + go::quote(text) + ": " + std::string(why));
 }
@@ -29,7 +29,7 @@ Result<Number> parse_number(std::string_view function, std::string_view text) {
 }
 
 // In the words of Go's reader of CSV.
-tl::unexpected<Error> malformed(std::size_t at, const std::string& why) {
+std::unexpected<Error> malformed(std::size_t at, const std::string& why) {
   return fail(ErrorCode::InvalidArgument,
               "parse error on line 1, column " + std::to_string(at + 1) + ": " + why);
 }

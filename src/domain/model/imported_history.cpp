@@ -25,7 +25,7 @@ Result<void> read_execution_field(const std::string& name, const codec::JsonValu
   if (name == "attempt") return read_exported_number(value, name, &execution->attempt);
   if (name == "started_at" || name == "finished_at") {
     Instant& field = name == "started_at" ? execution->started_at : execution->finished_at;
-    return read_exported_time(value, name).map([&field](Instant time) { field = time; });
+    return read_exported_time(value, name).transform([&field](Instant time) { field = time; });
   }
   if (name == "success" || name == "output_truncated") {
     if (!value.is(codec::ValueKind::Boolean)) return invalid(name + " must be true or false");

@@ -26,8 +26,8 @@ bool is_secret_variable(std::string_view name) {
          (name[0] < '0' || name[0] > '9') && std::ranges::all_of(name, is_identifier_character);
 }
 
-tl::unexpected<Error> bad_reference(std::string_view field, std::string_view key,
-                                    std::string_view why) {
+std::unexpected<Error> bad_reference(std::string_view field, std::string_view key,
+                                     std::string_view why) {
   return invalid("secrets." + std::string(field) + ": " +
                  go::quote(key.substr(0, kSecretTargetLimitBytes)) + " " + std::string(why));
 }

@@ -38,7 +38,7 @@ std::string id_of(std::string_view key) {
   return sodium_bin2hex(hex.data(), hex.size(), hash.data(), kIdBytes);
 }
 
-tl::unexpected<Error> bad_line(std::size_t number, const std::string& why) {
+std::unexpected<Error> bad_line(std::size_t number, const std::string& why) {
   return invalid("line " + std::to_string(number) + " " + why +
                  "; each line must be 32 random bytes in Base64, as `dkron keygen` prints them");
 }

@@ -29,7 +29,7 @@ Result<Quota::Reservation> Quota::reserve(const SecretTable& table, const std::s
   };
   if (is_new && sizes.size() > kSecretsLimit) return refuse("its limit of 1000 secrets");
   if (grows && total_bytes > kLimitBytes) return refuse("its limit of 4 MiB");
-  const auto reservation = std::make_shared<const Write>(Write{caller, name, size_bytes});
+  auto reservation = std::make_shared<const Write>(Write{caller, name, size_bytes});
   unfinished_.push_back(reservation);
   return reservation;
 }

@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kExecTimeout = seconds(5);
 constexpr std::size_t kShownOutputLimit = 200;  // Of what the command said, in an error.
 
-tl::unexpected<Error> exec_failed(ErrorCode code, const std::string& text) {
+std::unexpected<Error> exec_failed(ErrorCode code, const std::string& text) {
   return fail(code, "discover-exec: " + text);
 }
 

@@ -19,7 +19,7 @@ constexpr std::size_t kPageBytesLimit = std::size_t{8} * 1024 * 1024;
 constexpr std::size_t kSecretLimit = std::size_t{64} * 1024;
 constexpr std::size_t kShownStatusLimit = 200;
 
-tl::unexpected<Error> k8s_failed(ErrorCode code, const std::string& text) {
+std::unexpected<Error> k8s_failed(ErrorCode code, const std::string& text) {
   return fail(code, "discover-k8s: " + text);
 }
 

@@ -28,7 +28,7 @@ struct Settings {
   bool with_v6 = true;
 };
 
-tl::unexpected<Error> wrong_mdns(const std::string& text) {
+std::unexpected<Error> wrong_mdns(const std::string& text) {
   return fail(ErrorCode::InvalidArgument, "discover-mdns: " + text);
 }
 

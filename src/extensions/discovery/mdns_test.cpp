@@ -97,7 +97,7 @@ TEST(Mdns, gives_nothing_when_nobody_answers) {
 TEST(Mdns, does_not_outlast_the_deadline_of_the_call) {
   UdpPeer peer([](const std::string&) { return std::vector<std::string>(); });
   const Duration before = system_clock().steady();
-  ask_mdns(make_query(service("1h"), milliseconds(20)), {peer.address()});
+  EXPECT_EQ(show(ask_mdns(make_query(service("1h"), milliseconds(20)), {peer.address()})), "");
   EXPECT_LT(system_clock().steady() - before, seconds(20));
 }
 

@@ -58,7 +58,7 @@ Token take_token(std::string_view* rest) {
   return token;
 }
 
-tl::unexpected<Error> wrong(const std::string& key, const std::string& what) {
+std::unexpected<Error> wrong(const std::string& key, const std::string& what) {
   return fail(ErrorCode::InvalidArgument, key + ": " + what);
 }
 

@@ -90,7 +90,7 @@ auto find_named(const Table& table, std::string_view name) {
                       [name](const auto& entry) { return entry.name == name; });
 }
 
-tl::unexpected<Error> not_built_in(const Cloud& cloud) {
+std::unexpected<Error> not_built_in(const Cloud& cloud) {
   const std::string name(cloud.name);
   return fail(ErrorCode::InvalidArgument,
               "discover-" + name + ": the provider " + name +

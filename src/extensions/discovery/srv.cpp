@@ -36,7 +36,7 @@ struct Resolver {
   }
 };
 
-tl::unexpected<Error> lookup_error(const std::string& name, int h_errno_value) {
+std::unexpected<Error> lookup_error(const std::string& name, int h_errno_value) {
   const std::string what = "lookup " + name + ": ";
   switch (h_errno_value) {
     case HOST_NOT_FOUND: return fail(ErrorCode::NotFound, what + "no such host");

@@ -84,7 +84,7 @@ std::optional<BrokerField> to_broker_field(std::string_view name, const boost::j
 
 }  // namespace
 
-tl::unexpected<Error> fail_unconfirmed(const Error& error) {
+std::unexpected<Error> fail_unconfirmed(const Error& error) {
   return fail(error.code, error.message + "; the message may have been published");
 }
 

@@ -28,7 +28,7 @@ inline constexpr const char* kConfirmationStage =
     "waiting for the confirmation; the message may have been published";
 
 // Adds to an error that leaves it open whether the broker has the message.
-tl::unexpected<Error> fail_unconfirmed(const Error& error);
+std::unexpected<Error> fail_unconfirmed(const Error& error);
 
 // Adds the settings `timeout` and `debug` to those given, and fills in the executor and its checks.
 // `planner` need not deal with either setting.

@@ -24,7 +24,7 @@ constexpr Duration kContainerDurationLimit = hours(24 * 365);
 constexpr std::size_t kAttemptIdBytes = 15;
 constexpr std::string_view kSecretNamesPrefix = "DKRON_SECRET_NAMES=";
 
-tl::unexpected<Error> too_many_items(std::string_view key) {
+std::unexpected<Error> too_many_items(std::string_view key) {
   return invalid(fmt::format("{}: list at most {} items", key, kContainerListLimit));
 }
 

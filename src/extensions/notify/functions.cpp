@@ -15,7 +15,7 @@ namespace {
 
 using Arguments = std::vector<Value>;
 
-tl::unexpected<Error> wrong(const std::string& what) {
+std::unexpected<Error> wrong(const std::string& what) {
   return fail(ErrorCode::InvalidArgument, what);
 }
 

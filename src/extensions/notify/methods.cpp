@@ -17,11 +17,11 @@ constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
 constexpr std::size_t kLayoutLimitBytes = 1024;
 constexpr std::int64_t kDateStepLimit = 4'000'000;  // More days than 10,000 years have.
 
-tl::unexpected<Error> no_such_method(const std::string& name) {
+std::unexpected<Error> no_such_method(const std::string& name) {
   return invalid("can't evaluate field " + name);
 }
 
-tl::unexpected<Error> wrong_arguments(const std::string& name, const char* wanted) {
+std::unexpected<Error> wrong_arguments(const std::string& name, const char* wanted) {
   return invalid("wrong arguments for " + name + ": want " + wanted);
 }
 

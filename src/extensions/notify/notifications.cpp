@@ -212,7 +212,7 @@ Notification mail_notification(Mail mail) {
             if (sent) return SendResult("accepted");
             SendError error{sent.error()};
             error.is_revoked = is_login_refused;
-            return SendResult(tl::unexpected(std::move(error)));
+            return SendResult(std::unexpected(std::move(error)));
           },
           addressees};
 }

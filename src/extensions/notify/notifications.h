@@ -50,7 +50,7 @@ struct SendError : Error {
   }
 };
 // On success, the response: "status 200: BODY" for an HTTP request.
-using SendResult = tl::expected<std::string, SendError>;
+using SendResult = std::expected<std::string, SendError>;
 
 struct Notification {
   std::string what;         // "email", "webhook" ...: for the log.

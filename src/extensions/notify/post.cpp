@@ -122,7 +122,7 @@ SendResult try_call(const HttpCall& call, const std::string& what,
   if (!answer) {
     const ErrorCode code = answer.error().code;
     const bool is_final = code == ErrorCode::InvalidArgument || code == ErrorCode::Canceled;
-    return tl::unexpected(
+    return std::unexpected(
         SendError{{is_final ? code : ErrorCode::Unavailable, answer.error().message}});
   }
   const std::string body = shown_body(call, *answer);
@@ -140,7 +140,7 @@ SendResult try_call(const HttpCall& call, const std::string& what,
                   body.size(),
                   is_redirect,
                   shows_revocation(call, *answer)};
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
 }  // namespace

@@ -179,7 +179,7 @@ std::vector<Notification> Router::compose_all(Report report,
       continue;
     }
     const auto refuse = [error = composed.error()](const auto&) -> SendResult {
-      return tl::unexpected(SendError{error});
+      return std::unexpected(SendError{error});
     };
     all.push_back({one.channel, one.channel, 0, refuse});
   }

@@ -155,7 +155,7 @@ class TemplateParser {
   }
 
  private:
-  tl::unexpected<Error> error(const std::string& what) const {
+  std::unexpected<Error> error(const std::string& what) const {
     const auto line = 1 + std::count(text_.begin(), text_.begin() + std::ptrdiff_t(begin_), '\n');
     return fail(ErrorCode::InvalidArgument,
                 "template: notification:" + std::to_string(line) + ": " + what);

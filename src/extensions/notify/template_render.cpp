@@ -16,11 +16,11 @@ constexpr std::size_t kStepBytes = 64;
 // Of blocks and template calls together.
 constexpr int kRunDepthLimit = 256;
 
-tl::unexpected<Error> too_long() {
+std::unexpected<Error> too_long() {
   return invalid("the output exceeds the limit of 4 MiB");
 }
 
-tl::unexpected<Error> too_much_work() {
+std::unexpected<Error> too_much_work() {
   return invalid("the template exceeds the limit of a million steps or 64 MiB of values");
 }
 

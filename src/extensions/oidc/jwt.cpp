@@ -29,7 +29,7 @@ std::optional<boost::json::object> parse_jwt_part(std::string_view part) {
 
 }  // namespace
 
-tl::unexpected<Error> refuse_jwt(const std::string& reason) {
+std::unexpected<Error> refuse_jwt(const std::string& reason) {
   return fail(ErrorCode::Unauthenticated, "the JWT is not valid: " + reason);
 }
 

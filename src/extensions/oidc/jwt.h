@@ -27,6 +27,6 @@ struct Jwt {
 Result<Jwt> parse_jwt(std::string_view text);
 
 // Unauthenticated: "the JWT is not valid: " followed by `reason`.
-tl::unexpected<Error> refuse_jwt(const std::string& reason);
+std::unexpected<Error> refuse_jwt(const std::string& reason);
 
 }  // namespace dkron::oidc

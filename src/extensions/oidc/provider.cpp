@@ -115,7 +115,7 @@ void Provider::on_discovery(const std::string& body) {
   if (auto checked = check_discovery(*document, issuer_.url); !checked)
     return finish(fail(checked.error()));
   get_document(string_of(*document, "jwks_uri"), [this, document](const std::string& keys) {
-    finish(KeySet::parse(keys).map([&](const KeySet& set) {
+    finish(KeySet::parse(keys).transform([&](const KeySet& set) {
       return Metadata{protected_url(*document, "authorization_endpoint", issuer_.url),
                       protected_url(*document, "token_endpoint", issuer_.url),
                       supports_only_secret_in_body(*document), set};

@@ -45,8 +45,7 @@ void add_syslog_parts(std::string_view header, std::string_view text,
 
 std::string syslog_tag(std::string_view text) {
   std::string tag = escape_control_characters(text);
-  std::ranges::replace_if(
-      tag, [](char c) { return c == ' ' || c == ':'; }, '_');
+  std::ranges::replace_if(tag, [](char c) { return c == ' ' || c == ':'; }, '_');
   tag.resize(fitting_length(tag, kSyslogTagBytes));
   return tag;
 }

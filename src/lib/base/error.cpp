@@ -28,7 +28,7 @@ std::string_view to_string(ErrorCode code) {
   return "internal";
 }
 
-tl::unexpected<Error> fail_errno(std::string_view what, int errno_value) {
+std::unexpected<Error> fail_errno(std::string_view what, int errno_value) {
   const bool full = errno_value == ENOSPC || errno_value == EDQUOT;
   std::string message(what);
   message += ": ";

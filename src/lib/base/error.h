@@ -6,9 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace dkron {
@@ -45,20 +45,20 @@ struct Error {
 };
 
 template <class T = void>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 
 // `return fail(ErrorCode::NotFound, "no such job");` in any function that returns a Result.
-inline tl::unexpected<Error> fail(ErrorCode code, std::string message, ErrorDetail detail = {}) {
-  return tl::unexpected<Error>(Error{code, std::move(message), detail});
+inline std::unexpected<Error> fail(ErrorCode code, std::string message, ErrorDetail detail = {}) {
+  return std::unexpected<Error>(Error{code, std::move(message), detail});
 }
-inline tl::unexpected<Error> fail(Error error) {
-  return tl::unexpected<Error>(std::move(error));
+inline std::unexpected<Error> fail(Error error) {
+  return std::unexpected<Error>(std::move(error));
 }
-inline tl::unexpected<Error> invalid(std::string message) {
+inline std::unexpected<Error> invalid(std::string message) {
   return fail(ErrorCode::InvalidArgument, std::move(message));
 }
 
 // An Io error "<what>: <strerror(errno_value)>"; ENOSPC and EDQUOT become Unavailable.
-tl::unexpected<Error> fail_errno(std::string_view what, int errno_value);
+std::unexpected<Error> fail_errno(std::string_view what, int errno_value);
 
 }  // namespace dkron

@@ -11,8 +11,8 @@
 namespace dkron {
 
 // `subject` names the data, and `kind` the version, such as "format version".
-inline tl::unexpected<Error> newer_version(const std::string& subject, const std::string& kind,
-                                           std::uint64_t found, std::uint64_t supported) {
+inline std::unexpected<Error> newer_version(const std::string& subject, const std::string& kind,
+                                            std::uint64_t found, std::uint64_t supported) {
   return fail(ErrorCode::Unsupported,
               subject + " has " + kind + " " + std::to_string(found) +
                   ", but this version of dkron supports only up to " + std::to_string(supported) +

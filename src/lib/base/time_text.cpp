@@ -78,14 +78,14 @@ class Parser {
   static std::string quote(std::string_view s) { return go::quote_for_time(s); }
   static bool digit(char c) { return c >= '0' && c <= '9'; }
 
-  tl::unexpected<Error> failure(const std::string& tail) const {
+  std::unexpected<Error> failure(const std::string& tail) const {
     return fail(ErrorCode::InvalidArgument, "parsing time " + quote(text_) + tail);
   }
-  tl::unexpected<Error> mismatch(std::string_view element) const {
+  std::unexpected<Error> mismatch(std::string_view element) const {
     return failure(" as " + quote(kLayout) + ": cannot parse " + quote(rest_) + " as " +
                    quote(element));
   }
-  tl::unexpected<Error> out_of_range(std::string_view what) const {
+  std::unexpected<Error> out_of_range(std::string_view what) const {
     return failure(": " + std::string(what) + " out of range");
   }
 

@@ -77,7 +77,7 @@ std::string CloudSession::without_secrets(std::string text) const {
   return text;
 }
 
-tl::unexpected<Error> CloudSession::failed(ErrorCode code, const std::string& text) const {
+std::unexpected<Error> CloudSession::failed(ErrorCode code, const std::string& text) const {
   return fail(code, name_ + ": " + without_secrets(text));
 }
 
@@ -139,7 +139,7 @@ Result<std::string> CloudSession::fetch_once(const CloudRequest& request, Backof
   return std::move(answer->body);
 }
 
-tl::unexpected<Error> fail_with_hint(const Error& error, const std::string& hint) {
+std::unexpected<Error> fail_with_hint(const Error& error, const std::string& hint) {
   return fail(error.code, error.message + "; " + hint);
 }
 

@@ -57,7 +57,7 @@ class CloudSession {
 
   void add_secret(std::string text);
 
-  tl::unexpected<Error> failed(ErrorCode code, const std::string& text) const;
+  std::unexpected<Error> failed(ErrorCode code, const std::string& text) const;
 
  private:
   Result<std::string> fetch_once(const CloudRequest& request, Backoff* backoff) const;
@@ -73,7 +73,7 @@ class CloudSession {
 };
 
 // The error, and what to do about it.
-tl::unexpected<Error> fail_with_hint(const Error& error, const std::string& hint);
+std::unexpected<Error> fail_with_hint(const Error& error, const std::string& hint);
 
 // Takes the address of an API apart: "https://api.example.com:8443" and "/path?query" ("/" when it
 // has none). The host is in small letters and without the port that goes without saying, as in a

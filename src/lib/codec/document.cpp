@@ -104,7 +104,7 @@ void remove_duplicate_keys(Node* map, Warnings* warnings) {
   map->children = std::move(unique);
 }
 
-tl::unexpected<Error> nested_too_deeply(TextPosition position) {
+std::unexpected<Error> nested_too_deeply(TextPosition position) {
   return invalid_at(position,
                     fmt::format("values are nested more than {} levels deep", kDocumentDepthLimit));
 }

@@ -13,6 +13,6 @@ Result<void> read_yaml(const std::string& text, Documents* documents);
 Result<void> read_toml(const std::string& text, Documents* documents);
 Result<void> read_dotenv(const std::string& text, Documents* documents);
 
-tl::unexpected<Error> nested_too_deeply(TextPosition position);
+std::unexpected<Error> nested_too_deeply(TextPosition position);
 
 }  // namespace dkron::codec

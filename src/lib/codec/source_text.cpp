@@ -28,7 +28,7 @@ TextPosition PositionFinder::at(std::size_t offset) {
   return position_;
 }
 
-tl::unexpected<Error> invalid_at(TextPosition position, std::string_view cause) {
+std::unexpected<Error> invalid_at(TextPosition position, std::string_view cause) {
   return invalid(position.to_string() + ": " + std::string(cause));
 }
 

@@ -41,6 +41,6 @@ class PositionFinder {
 };
 
 // InvalidArgument: "line 3, column 7: cause".
-tl::unexpected<Error> invalid_at(TextPosition position, std::string_view cause);
+std::unexpected<Error> invalid_at(TextPosition position, std::string_view cause);
 
 }  // namespace dkron::codec

@@ -134,7 +134,7 @@ class TreeBuilder final : public YAML::EventHandler {
   };
 
   [[noreturn]] static void stop(TextPosition position, std::string_view cause) {
-    throw Error(invalid_at(position, cause).value());
+    throw Error(invalid_at(position, cause).error());
   }
   // Every event with a mark comes through here.
   TextPosition position_of(const YAML::Mark& mark) {
@@ -144,7 +144,7 @@ class TreeBuilder final : public YAML::EventHandler {
 
   void open(ValueKind kind, const YAML::Mark& mark, YAML::anchor_t anchor) {
     if (open_.size() == kDocumentDepthLimit)
-      throw Error(nested_too_deeply(position_of(mark)).value());
+      throw Error(nested_too_deeply(position_of(mark)).error());
     open_.push_back({{kind, position_of(mark)}, anchor});
   }
 
@@ -212,7 +212,7 @@ class TreeBuilder final : public YAML::EventHandler {
   Node copy_within_limits(const Node& node, TextPosition position) {
     copied_.depth = 0;
     measure_node(node, open_.size(), &copied_);
-    if (copied_.depth > kDocumentDepthLimit) throw Error(nested_too_deeply(position).value());
+    if (copied_.depth > kDocumentDepthLimit) throw Error(nested_too_deeply(position).error());
     const std::size_t values = kAliasValues + text_.size();
     const std::size_t text_bytes = kAliasTextBytes + kAliasTextPerByte * text_.size();
     if (copied_.values > values || copied_.text_bytes > text_bytes) {

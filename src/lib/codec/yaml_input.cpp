@@ -27,7 +27,7 @@ void YamlInput::refuse() const {
   for (std::size_t at = parsed_; at < read_; ++at) {
     if ((text_[at] == ']' || text_[at] == '}') && depth > 0) --depth;
     if ((text_[at] == '[' || text_[at] == '{') && ++depth > kDocumentDepthLimit)
-      throw Error(nested_too_deeply(position_in(text_, at)).value());
+      throw Error(nested_too_deeply(position_in(text_, at)).error());
   }
   const std::size_t start = std::min(text_.find_first_of("[{\"'", parsed_), read_);
   throw Error{ErrorCode::TooLarge,

@@ -18,7 +18,7 @@ bool is_executable_file(const std::string& path) {
   return ::stat(path.c_str(), &status) == 0 && !S_ISDIR(status.st_mode);
 }
 
-tl::unexpected<Error> not_runnable(const std::string& name, std::string_view reason) {
+std::unexpected<Error> not_runnable(const std::string& name, std::string_view reason) {
   return fail(ErrorCode::NotFound, "exec: " + go::quote(name) + ": " + std::string(reason));
 }
 

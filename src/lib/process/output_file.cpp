@@ -19,7 +19,7 @@ constexpr std::uint64_t kRewrittenBytes = std::uint64_t{1024} * 1024;
 constexpr mode_t kGapMark = S_ISVTX;
 
 struct flock whole_file(short type) {
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = type;
   lock.l_whence = SEEK_SET;
   return lock;
@@ -98,7 +98,7 @@ Path stream_path(const Path& output_path, StreamKind stream) {
 }
 
 bool has_gap(const Path& output_path) {
-  struct stat status {};
+  struct stat status{};
   return ::stat(output_path.c_str(), &status) == 0 && (status.st_mode & kGapMark) != 0;
 }
 

@@ -46,7 +46,7 @@ std::string find_path_fault(const Prepared& prepared, const Path& path) {
     walked /= part;
     const bool is_last = walked == path;
     const std::string subject = is_last ? "" : "cannot be reached: " + quote_path(walked) + " ";
-    struct stat status {};
+    struct stat status{};
     if (::stat(walked.c_str(), &status) != 0) {
       if (errno != ENOENT) return "";
       std::error_code no_link;
@@ -70,11 +70,11 @@ std::string find_directory_fault(const Prepared& prepared, const Path& path, int
 }
 
 std::string find_permission_fault(const Prepared& prepared, const Path& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return "";
   if (S_ISDIR(status.st_mode)) return "is a directory";
   if (!S_ISREG(status.st_mode)) return "is not a regular file";
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(path.c_str(), &disk) == 0 && (disk.f_flag & ST_NOEXEC) != 0)
     return "is on a file system that is mounted with noexec";
   if (may_execute(prepared, path, status)) return "";

@@ -13,7 +13,7 @@
 namespace dkron::process {
 namespace {
 
-tl::unexpected<Error> aborted() {
+std::unexpected<Error> aborted() {
   return fail(ErrorCode::Unavailable, "the start was aborted");
 }
 

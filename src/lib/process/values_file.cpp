@@ -33,7 +33,7 @@ Path create_values_file_for(const Identity& user) {
 Result<std::string> read_written_values(const Path& path) {
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
   if (!file.is_open() && errno == ENOENT) return std::string();
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink != 1)
     return invalid("it is not a readable, regular file");
   const auto size_bytes = static_cast<std::size_t>(status.st_size);

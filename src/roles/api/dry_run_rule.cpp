@@ -50,8 +50,7 @@ bool query_asks_for_dry_run(const std::string& target) {
   const std::size_t mark = target.find('?');
   if (mark == std::string::npos) return false;
   std::string query = target.substr(mark + 1);
-  std::ranges::replace_if(
-      query, [](char c) { return c == ';' || c == '?'; }, '&');
+  std::ranges::replace_if(query, [](char c) { return c == ';' || c == '?'; }, '&');
   return std::ranges::any_of(split_at(query, '&'), [](std::string_view pair) {
     const auto name = net::parse_query(pair.substr(0, pair.find('=')));
     if (name.empty() || !is_dry_run_name(name.front().name)) return false;
@@ -164,7 +163,7 @@ bool has_dry_run_flag(const net::Request& request) {
   return given != nullptr && given->value != "false" && given->value != "0";
 }
 
-tl::unexpected<Error> refuse_dry_run(std::string_view asker, DryRunRule::Place place) {
+std::unexpected<Error> refuse_dry_run(std::string_view asker, DryRunRule::Place place) {
   const char* advice = "This request has no dry run";
   if (place == DryRunRule::Place::Query) advice = "Give dry_run=true once, in the query";
   if (place == DryRunRule::Place::Body) advice = "Give \"dry_run\": true once, in the JSON body";

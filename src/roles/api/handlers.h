@@ -80,6 +80,7 @@ Reply after_check(const Services& services, const ExchangePtr& exchange, bool ne
 // too many tasks are waiting there: then it runs here, because a write may already be committed,
 // and its response must say so.
 template <class Work, class Proceed>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): `work` may be mutable.
 void compute_or_block(const Services& services, Work work, Proceed proceed) {
   if (!run_on_worker(services.workers, services.loop, work, proceed)) proceed(work());
 }

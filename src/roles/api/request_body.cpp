@@ -37,8 +37,7 @@ Result<UnreadBody> check_unread_text(const BodyRule& rule, std::string_view body
     if (body == name + "=" + rule.target) return UnreadBody{.warnings = {kIgnoredBodyText}};
   }
   std::string text = ascii_lower(body.substr(0, kUnreadTextLimitBytes));
-  std::ranges::replace_if(
-      text, [](char c) { return (c < 'a' || c > 'z') && c != '_'; }, ' ');
+  std::ranges::replace_if(text, [](char c) { return (c < 'a' || c > 'z') && c != '_'; }, ' ');
   for (const std::string_view word : go::fields(text)) {
     if (word == "dry_run" || std::ranges::count(rule.switches, word) > 0 ||
         std::ranges::count(rule.refused, word) > 0) {

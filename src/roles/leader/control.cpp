@@ -26,7 +26,7 @@ namespace {
 
 // Built in place, because a job is expensive to move.
 Result<model::Job> job_of_answer(const store::JobAnswer& answer) {
-  Result<model::Job> job(tl::in_place);
+  Result<model::Job> job(std::in_place);
   model::read_definition(answer.definition(), &*job);
   model::read_state(answer.state(), &*job);
   return job;

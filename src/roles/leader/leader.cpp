@@ -160,8 +160,7 @@ void Leader::on_run_began(std::uint64_t uid, const model::Execution& execution) 
     prompt_starts_ = 0;
   }
   if (++prompt_starts_ <= kPromptStartsPerSecond || control_.is_awaited(execution.group))
-    results_.record_start(
-        uid, execution, [](const auto&) {}, false);
+    results_.record_start(uid, execution, [](const auto&) {}, false);
 }
 
 // A start that is not recorded is only not shown: the result carries it too.

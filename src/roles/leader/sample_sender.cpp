@@ -105,7 +105,7 @@ SampleResult SampleSender::send_incident(const notify::Router& router,
     const auto notification = router.compose(message);
     const notify::SendResult sent = notification
                                         ? notification->send(is_canceled_)
-                                        : tl::unexpected(notify::SendError{notification.error()});
+                                        : std::unexpected(notify::SendError{notification.error()});
     result.is_ok = sent.has_value();
     result.response = sent ? *sent : sent.error().message;
     if (!sent || !tracks_incidents(destination.format())) break;

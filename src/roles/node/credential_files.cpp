@@ -25,13 +25,13 @@ constexpr std::size_t kCertificateFileLimitBytes = std::size_t{16} * 1024 * 1024
 using FileId = std::pair<dev_t, ino_t>;
 
 std::optional<FileId> find_file_id(const Path& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return std::nullopt;
   return FileId(status.st_dev, status.st_ino);
 }
 
 bool is_in_proc(const Path& directory) {
-  struct statfs disk {};
+  struct statfs disk{};
   return ::statfs(directory.c_str(), &disk) == 0 && disk.f_type == PROC_SUPER_MAGIC;
 }
 

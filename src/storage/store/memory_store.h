@@ -54,7 +54,7 @@ class MemoryStore final : public Store {
   Result<Checkpoint> add_checkpoint(const std::string& name, std::string_view bytes);
 
  private:
-  static tl::unexpected<Error> no_files() {
+  static std::unexpected<Error> no_files() {
     return fail(ErrorCode::Unavailable, "store: an in-memory store has no files");
   }
 

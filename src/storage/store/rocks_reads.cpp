@@ -29,7 +29,7 @@ struct Bounded {
 
 }  // namespace
 
-tl::unexpected<Error> failure(const rocksdb::Status& status) {
+std::unexpected<Error> failure(const rocksdb::Status& status) {
   const auto code = status.IsCorruption() ? ErrorCode::Corrupt
                     : status.IsNoSpace()  ? ErrorCode::Unavailable
                                           : ErrorCode::Io;

@@ -15,7 +15,7 @@ class Status;
 
 namespace dkron::store {
 
-tl::unexpected<Error> failure(const rocksdb::Status& status);
+std::unexpected<Error> failure(const rocksdb::Status& status);
 
 // `snapshot` null: what is committed now.
 Result<std::optional<std::string>> get_row(rocksdb::DB* db, const rocksdb::Snapshot* snapshot,

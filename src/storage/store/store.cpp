@@ -120,7 +120,7 @@ class Slot {
   std::atomic<bool> is_closing_{false};
 };
 
-tl::unexpected<Error> being_replaced() {
+std::unexpected<Error> being_replaced() {
   return fail(ErrorCode::Unavailable, "store: the database is being replaced by a snapshot");
 }
 

@@ -17,10 +17,10 @@ constexpr std::size_t kVerifyReadaheadBytes = std::size_t{1} << 20;
 }  // namespace
 
 Result<void> TableVerifier::verify(const Path& table) {
-  struct stat file {};
+  struct stat file{};
   // Not NotFound, which callers take for a missing database.
   if (::stat(table.c_str(), &file) != 0)
-    return fail(ErrorCode::Io, fail_errno(table.string(), errno).value().message);
+    return fail(ErrorCode::Io, fail_errno(table.string(), errno).error().message);
   const Instant written_at =
       Instant::from_unix(file.st_mtim.tv_sec) + nanoseconds(file.st_mtim.tv_nsec);
   const FileId id{file.st_dev, file.st_ino, file.st_size, written_at};

@@ -21,11 +21,6 @@ endforeach()
 configure_file(demo/examples.cpp.in examples.cpp @ONLY)
 target_sources(dkron_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/examples.cpp)
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # At -Og, GCC loses track of an empty optional that is moved.
-  target_compile_options(dkron_cli PRIVATE -Wno-maybe-uninitialized)
-endif()
-
 add_executable(dkron main.cpp)
 # Of a template that several units instantiate, the linker keeps the first copy. That must be an optimised one.
 get_property(hot_objects GLOBAL PROPERTY DKRON_HOT_OBJECTS)

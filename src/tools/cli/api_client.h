@@ -91,8 +91,8 @@ class ApiClient {
   // False for such a server, and for a proxy.
   static bool names_its_error(const net::FetchResult& answer);
   // The error with that text and that detail.
-  static tl::unexpected<Error> failure(const net::FetchResult& answer,
-                                       ErrorCode code = ErrorCode::Internal) {
+  static std::unexpected<Error> failure(const net::FetchResult& answer,
+                                        ErrorCode code = ErrorCode::Internal) {
     return fail(code, error_text(answer), detail_of(answer));
   }
 
@@ -113,5 +113,9 @@ class ApiClient {
   Fetch fetch_;
   Authorization find_authorization_;
 };
+
+inline std::string take_body(net::FetchResult response) {
+  return std::move(response.body);
+}
 
 }  // namespace dkron::cli

@@ -145,7 +145,7 @@ Result<void> add_api_variable(const Command& command, config::Flags* flags) {
            flags->has(rule.flag);
   };
   if (std::ranges::any_of(command.rules, forbids_it)) return {};
-  return selected_api_address(*flags).map([flags](const std::string& address) {
+  return selected_api_address(*flags).transform([flags](const std::string& address) {
     if (!address.empty()) flags->given.try_emplace("api-addr", std::vector{address});
   });
 }
@@ -231,7 +231,7 @@ Found enter(const Found& group, const Command& sub) {
 
 }  // namespace
 
-tl::unexpected<Error> usage_error(std::string message) {
+std::unexpected<Error> usage_error(std::string message) {
   return fail(ErrorCode::InvalidArgument, std::move(message));
 }
 

@@ -126,6 +126,6 @@ int dispatch(const Command& root, std::vector<std::string> arguments);
 std::vector<std::string> list_values(const config::Flags& flags, std::string_view name);
 
 // An error of the user's command line: dispatch() says behind it where the help is.
-tl::unexpected<Error> usage_error(std::string message);
+std::unexpected<Error> usage_error(std::string message);
 
 }  // namespace dkron::cli

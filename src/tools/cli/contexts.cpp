@@ -33,7 +33,7 @@ std::string saved_context_name() {
   return text ? std::string(go::trim_space(*text)) : "";
 }
 
-tl::unexpected<Error> no_such_context(const std::string& name) {
+std::unexpected<Error> no_such_context(const std::string& name) {
   return fail(ErrorCode::NotFound, "there is no context " + name + "; see `dkron context list`",
               ErrorDetail::UnknownContext);
 }

@@ -98,7 +98,7 @@ bool uses_context(const config::Flags& flags) {
 
 Result<std::string> selected_api_address(const config::Flags& flags) {
   if (!uses_context(flags)) return api_address_variable();
-  return read_context(current_context_name()).map([](const ClusterContext& context) {
+  return read_context(current_context_name()).transform([](const ClusterContext& context) {
     return context.addresses;
   });
 }

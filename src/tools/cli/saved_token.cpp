@@ -24,7 +24,7 @@ Result<std::string> find_saved_token(const std::string& base_url) {
   const auto path = saved_token_path(base_url);
   std::error_code ignored;
   if (base_url.empty() || !path || !std::filesystem::exists(*path, ignored)) return std::string();
-  return read_file(*path, auth::Credentials::kLimitBytes).map([](const std::string& text) {
+  return read_file(*path, auth::Credentials::kLimitBytes).transform([](const std::string& text) {
     return std::string(go::trim_space(text));
   });
 }

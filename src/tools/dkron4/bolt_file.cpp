@@ -83,7 +83,7 @@ struct BoltFile::Walk {
   std::uint64_t pages_left;  // A tree that meets itself ends here.
 };
 
-tl::unexpected<Error> BoltFile::damaged(const std::string& what) const {
+std::unexpected<Error> BoltFile::damaged(const std::string& what) const {
   return fail(ErrorCode::Corrupt, path_.string() + " is damaged: " + what);
 }
 

@@ -40,7 +40,7 @@ class BoltFile {
   Result<std::string> read_page(std::uint64_t id) const;
   Result<void> walk_page(std::uint64_t id, Walk& walk) const;
   Result<void> walk_items(std::string_view page, Walk& walk) const;
-  tl::unexpected<Error> damaged(const std::string& what) const;
+  std::unexpected<Error> damaged(const std::string& what) const;
 
   Path path_;
   UniqueFd file_;

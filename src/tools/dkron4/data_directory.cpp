@@ -112,7 +112,7 @@ class Replay {
   }
 
  private:
-  static tl::unexpected<Error> damaged() {
+  static std::unexpected<Error> damaged() {
     return fail(ErrorCode::Corrupt, "the Raft log contains a command that cannot be decoded");
   }
   // As the original, which refuses these two only when it applies them.

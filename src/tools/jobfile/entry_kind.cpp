@@ -47,7 +47,7 @@ const EntryKind* find_kind_near(std::string_view word) {
   return edit_distance(nearest->name, word) <= kKindTypoDistance ? nearest : nullptr;
 }
 
-tl::unexpected<Error> unknown_kind(const std::string& word, const EntryKind* apparent) {
+std::unexpected<Error> unknown_kind(const std::string& word, const EntryKind* apparent) {
   const EntryKind* meant = apparent != nullptr ? apparent : find_kind_near(word);
   return invalid("unknown kind " + go::quote(word) + "; " +
                  (meant == nullptr ? "use job, calendar, pool or destination"

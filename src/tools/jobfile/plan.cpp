@@ -93,7 +93,7 @@ Result<void> keep_stored_address(const Stored<store::Destination>& stored,
   if (!row->format().empty() && row->format() != format)
     return invalid("its format is " + format + "; to change that, also give its url");
   row->set_format(format);
-  return alerts::Destination::parse(*row).map([](auto&&) {});
+  return alerts::Destination::parse(*row).transform([](auto&&) {});
 }
 
 class Planner {

@@ -161,8 +161,8 @@ Result<void> Handover::check_taken_here(const model::Job& job) {
   }
   const std::string where = is_elsewhere ? " to cluster " + taker_of(job) + ", and this one, " +
                                                session_.target_id + ", does not run it"
-                            : here ? ", but this cluster has only a copy that it never ran"
-                                   : ", but this cluster does not have it";
+                            : here       ? ", but this cluster has only a copy that it never ran"
+                                         : ", but this cluster does not have it";
   return fail(ErrorCode::Conflict,
               "job " + job.name + " was cut over" + where +
                   ", so it may run nowhere. Check --api-addr. If the cluster that took it is lost, "

@@ -126,7 +126,7 @@ Result<void> RestCluster::measure_clock(const Sleep& sleep) {
 
 Result<std::string> RestCluster::leader_identity() {
   const auto body = call("GET", "/v1/leader");
-  return json_of(body).map([](const JsonValue& leader) {
+  return json_of(body).transform([](const JsonValue& leader) {
     return field_of(leader, "Name").text() + " " + field_of(leader, "Addr").text() + " " +
            field_of(leader, "Port").text();
   });
@@ -185,7 +185,7 @@ Result<void> RestCluster::delete_job(const std::string& name) {
 }
 
 Result<void> RestCluster::post_import(const std::string& name, std::string body) {
-  return call("POST", path_of(name) + "/import", std::move(body)).map([](const auto&) {});
+  return call("POST", path_of(name) + "/import", std::move(body)).transform([](const auto&) {});
 }
 
 Result<void> RestCluster::import_history(const model::Job& job,
@@ -261,7 +261,7 @@ std::string RestCluster::cluster_id() {
 
 Result<bool> RestCluster::is_scheduler_paused() {
   const auto body = call("GET", "/v1/scheduler");
-  return json_of(body).map(
+  return json_of(body).transform(
       [](const auto& status) { return field_of(status, "paused").raw() == "true"; });
 }
 

@@ -36,6 +36,7 @@ class AlertHistory final : private leader::Transport {
     lead({state::make_command(state::Kind::SetClusterVersion, version)});
     pass(seconds(1));
     std::vector<raft::Command> jobs;
+    jobs.reserve(kJobs);
     for (std::uint64_t i = 0; i < kJobs; ++i) jobs.push_back(job_command(i));
     lead(jobs);
     faults_.unavailable_permille = faults_.busy_permille = 50;

@@ -132,7 +132,8 @@ class NightsSimulation {
   }
 
   template <class Command>
-  void submit_at(Instant time, state::Kind kind, Command command, const Task& on_submit = nullptr) {
+  void submit_at(Instant time, state::Kind kind, const Command& command,
+                 const Task& on_submit = nullptr) {
     const auto make = [this, kind, command, on_submit] {
       if (on_submit) on_submit();
       Command stamped = command;

@@ -147,9 +147,10 @@ void OwedWorkload::end(const model::Execution& result) {
 bool OwedWorkload::has_unreported_work(const JobFamily& family) const {
   const Instant since =
       std::max(lives_.at(family.root().name).lost_ended_at, cluster_.elected_at());
-  return cluster_.now() - since < kRestAfter || std::ranges::any_of(running_, [&](const auto& one) {
-           return one.second.family == &family && one.second.is_lost;
-         });
+  return cluster_.now() - since < kRestAfter ||
+         std::ranges::any_of(
+             running_,
+             [&](const auto& one) { return one.second.family == &family && one.second.is_lost; });
 }
 
 bool OwedWorkload::is_working_normally(std::int64_t run) const {

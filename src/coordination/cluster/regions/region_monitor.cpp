@@ -48,7 +48,7 @@ void RegionMonitor::read_jobs() {
     peers_revision_.reset();
     place_jobs();
     for (const OnStatus& done : callers)
-      done(census.map([this](const Census&) { return status(); }));
+      done(census.transform([this](const Census&) { return status(); }));
     for (OnStatus& done : std::exchange(waiting_, {})) check(std::move(done));
   };
   take_census({services_.loop, services_.workers, services_.store, services_.clock.wall()},

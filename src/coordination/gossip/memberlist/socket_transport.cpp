@@ -146,12 +146,12 @@ class SocketTransport::Connection : public std::enable_shared_from_this<Connecti
   virtual void on_end(const Error& error) = 0;
 
   // Ends it once, with the reason.
-  void end(tl::unexpected<Error> reason) {
+  void end(std::unexpected<Error> reason) {
     if (std::exchange(has_ended_, true)) return;
     timer_.cancel();
     error_code ignored;
     socket_.close(ignored);
-    if (shared_->is_open) on_end(reason.value());
+    if (shared_->is_open) on_end(reason.error());
   }
   void close() {
     if (std::exchange(has_ended_, true)) return;

@@ -15,7 +15,7 @@
 namespace dkron::recover {
 namespace {
 
-tl::unexpected<Error> refuse_online(const std::string& why) {
+std::unexpected<Error> refuse_online(const std::string& why) {
   return fail(ErrorCode::Conflict, "recovery refused: " + why);
 }
 

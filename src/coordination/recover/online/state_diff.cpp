@@ -49,12 +49,12 @@ bool is_same_object(const StateDiff& diff, const state::RowKind& kind, const std
          (diff.has_only_jobs && differing_fields(a, b).empty());
 }
 
-tl::unexpected<Error> missing_parent(const std::string& job, const std::string& parent) {
+std::unexpected<Error> missing_parent(const std::string& job, const std::string& parent) {
   return invalid("job \"" + job + "\" runs after \"" + parent +
                  "\", which the cluster does not have. Merge both. Nothing was merged");
 }
 
-tl::unexpected<Error> hold_without_job(const std::string& job) {
+std::unexpected<Error> hold_without_job(const std::string& job) {
   return invalid("the cluster has no job \"" + job +
                  "\" to hold. Merge the job, which brings its hold. Nothing was merged");
 }

@@ -103,7 +103,7 @@ void Handlers::upsert_policy(const CallPtr& call, const grpc::ByteBuffer& bytes)
     admin.save_policy(policy.name(), policy.rules(), write_options_of(call),
                       [call](const Result<std::vector<std::string>>& warnings) {
                         reply_success<pro::ACLPolicyUpsertResponse>(
-                            call, warnings.map([](const auto&) {}));
+                            call, warnings.transform([](const auto&) {}));
                       });
   });
 }

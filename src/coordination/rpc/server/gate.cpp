@@ -38,11 +38,11 @@ Error refusal_of(const MethodRow& method, const Peer& peer, const auth::Principa
   if (peer.trust != Trust::Agent) {
     return auth::deny(caller, "may not call " + name + ", which needs the certificate of a " +
                                   (is_for_nodes ? "node" : "server"))
-        .value();
+        .error();
   }
   return auth::deny(caller, "has the role agent, which may not call " + name +
                                 (is_for_nodes ? " for another node" : " on this node"))
-      .value();
+      .error();
 }
 
 }  // namespace

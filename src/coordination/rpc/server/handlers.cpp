@@ -286,7 +286,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
   const auth::Grant& grant = call->grant();
   if (!grant.principal().is_admin && (!start.repeats.empty() || !start.scheduled_at.is_zero()))
     return call->fail(
-        auth::deny(grant.principal(), "must use the REST API to replay a run").value());
+        auth::deny(grant.principal(), "must use the REST API to replay a run").error());
   ServerService::StoreCheck check;
   if (state::needs_store(grant, start.inputs)) {
     check = [grant, name = request->job_name(), inputs = start.inputs](auto& rows) {

@@ -14,7 +14,7 @@
 namespace dkron::archive {
 namespace {
 
-tl::unexpected<Error> restorable_only_until(std::uint64_t index, const Error& error) {
+std::unexpected<Error> restorable_only_until(std::uint64_t index, const Error& error) {
   return fail(error.code,
               fmt::format("{}. `dkron snapshot restore --until {}` restores the state before that",
                           error.message, index));

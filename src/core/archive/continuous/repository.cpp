@@ -80,7 +80,8 @@ Result<void> Repository::put(const std::string& name, std::string bytes) {
   DK_ASSIGN(const auto object, connect(name));
   return with_name(
       name,
-      login_.client().send({"PUT", object.key, {}, std::move(bytes)}).map([](const auto&) {}));
+      login_.client().send({"PUT", object.key, {}, std::move(bytes)}).transform([](const auto&) {
+      }));
 }
 
 Result<void> Repository::put_file(const std::string& name, const Path& file) {
@@ -104,7 +105,8 @@ Result<void> Repository::put_file(const std::string& name, const Path& file) {
 Result<void> Repository::remove(const std::string& name) {
   if (is_s3()) {
     DK_ASSIGN(const auto object, connect(name));
-    return with_name(name, login_.client().send({"DELETE", object.key}).map([](const auto&) {}));
+    return with_name(name,
+                     login_.client().send({"DELETE", object.key}).transform([](const auto&) {}));
   }
   const Path path = path_of(name);
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail_errno(path.string(), errno);

@@ -12,7 +12,7 @@
 namespace dkron::archive {
 namespace {
 
-tl::unexpected<Error> ask_for_timeline(std::string text, const std::vector<Timeline>& candidates) {
+std::unexpected<Error> ask_for_timeline(std::string text, const std::vector<Timeline>& candidates) {
   text += ". Choose one with --timeline; `dkron status` shows that of a running cluster:";
   for (const Timeline& timeline : candidates) {
     const LogPosition end = timeline.end();

@@ -165,7 +165,7 @@ Result<StepFacts> Forecaster::read_step(const state::Pipeline& pipeline, state::
   if (phase == state::StepPhase::Blocked) return StepFacts{StepFacts::Phase::Blocked};
   if (phase == state::StepPhase::NotNeeded) return StepFacts{StepFacts::Phase::NotNeeded};
   if (phase == state::StepPhase::LeftOut) return StepFacts{StepFacts::Phase::Succeeded};
-  if (phase > state::StepPhase::Started) return pipeline.step(id).map(facts_of_ended_step);
+  if (phase > state::StepPhase::Started) return pipeline.step(id).transform(facts_of_ended_step);
   return read_pending(pipeline.graph()[id], pipeline.run().root().group());
 }
 
@@ -300,9 +300,9 @@ Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* resu
                          scheduled_at < model::get_time(root->state.next());
   DK_ASSIGN(const auto* schedule, schedule_of(step.uid()));
   // A row of the ledger can span a lost time, and an edit can come too late to schedule it.
-  result->is_lost_in_gap = row ? model::get_time(row->first()) != scheduled_at &&
-                                     model::get_time(row->last()) != scheduled_at &&
-                                     schedule->is_lost_in_gap(scheduled_at)
+  result->is_lost_in_gap = row         ? model::get_time(row->first()) != scheduled_at &&
+                                             model::get_time(row->last()) != scheduled_at &&
+                                             schedule->is_lost_in_gap(scheduled_at)
                            : is_passed ? schedule->follows_gap(scheduled_at)
                                        : schedule->is_lost_in_gap(scheduled_at);
   if (result->is_lost_in_gap)

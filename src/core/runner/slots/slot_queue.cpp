@@ -282,7 +282,7 @@ void SlotQueue::read_outages() {
   const auto is_concerned = [](const auto& entry) { return entry.second.job->facts.excuses_waits; };
   const auto read = [&reader = services_.store.reader()] {
     state::StartFacts facts;
-    return state::add_outages(reader, &facts).map([&facts] { return facts.standstills; });
+    return state::add_outages(reader, &facts).transform([&facts] { return facts.standstills; });
   };
   const auto judge = [this](const auto& outages) {
     if (outages) drop_missed_in_outages(*outages);

@@ -15,7 +15,7 @@ namespace {
 
 OnWritten without_payload(OnDone done) {
   return [done = std::move(done)](const Result<std::string>& written) {
-    done(written.map([](const std::string&) {}));
+    done(written.transform([](const std::string&) {}));
   };
 }
 
@@ -115,7 +115,7 @@ void AccessAdmin::save_policy(const std::string& name, const std::string& rules,
   control_.submit({Kind::SetPolicy, command.SerializeAsString(), std::move(options)},
                   [warnings = std::move(policy->warnings),
                    done = std::move(done)](const Result<std::string>& written) {
-                    done(written.map([&warnings](const std::string&) { return warnings; }));
+                    done(written.transform([&warnings](const std::string&) { return warnings; }));
                   });
 }
 

@@ -121,7 +121,7 @@ Result<void> prepare_set_policy(const PrepareContext&, store::SetPolicyCommand* 
   DK_TRY(auth::check_policy_name(command->policy().name()));
   if (command->policy().name() == auth::kAdminPolicy)
     return invalid("the built-in policy \"admin\" cannot be replaced");
-  return auth::parse_policy(command->policy().rules()).map([](const auth::Policy&) {});
+  return auth::parse_policy(command->policy().rules()).transform([](const auth::Policy&) {});
 }
 
 Result<Outcome> apply_set_policy(Txn& txn, const store::SetPolicyCommand& command) {
@@ -230,7 +230,7 @@ Result<void> carry_over_access(Txn& txn, std::uint32_t generation) {
   Changes unpublished;  // The table is loaded again after a restore.
   Txn restored(beside, txn.index(), unpublished);
   auto current = txn.find<store::AclState>(state_key);
-  if (!current || !*current) return current.map([](const auto&) {});
+  if (!current || !*current) return current.transform([](const auto&) {});
   DK_ASSIGN(const auto archived, restored.find<store::AclState>(state_key));
 
   store::AclState state = archived.value_or(store::AclState());

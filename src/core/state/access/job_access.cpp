@@ -32,7 +32,7 @@ Result<void> authorize_key(const store::Reader& reader, const auth::Grant& grant
   const auth::Principal& principal = grant.principal();
   if (auth::may(principal, Capability::Write, key)) {
     const auto is_own = may_write_key_holders(reader, principal, key);
-    if (!is_own || *is_own) return is_own.map([](bool) {});
+    if (!is_own || *is_own) return is_own.transform([](bool) {});
   }
   return auth::deny(principal, "may not use the concurrency key " + go::quote(key) +
                                    ". A key must be named like the jobs that it may write, and no "

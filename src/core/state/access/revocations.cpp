@@ -47,7 +47,7 @@ Result<void> record_revocation(Txn& txn, const store::AclToken& token) {
   revocation.set_secret_hash(token.secret_hash());
   *revocation.mutable_created_at() = token.created_at();
   revocation.set_index(txn.index());
-  return put_revocation(txn, revocation).map([](bool) {});
+  return put_revocation(txn, revocation).transform([](bool) {});
 }
 
 Result<bool> put_revocation(Txn& txn, const store::Revocation& revocation) {

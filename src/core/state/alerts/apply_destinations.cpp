@@ -95,8 +95,9 @@ Result<void> validate_destination(const store::Destination& row) {
       row.target().size() > alerts::kUrlLimitBytes)
     return invalid("a destination needs exactly one address");
   if (row.has_sealed_address())
-    return secrets::plain_size_of(row.sealed_address()).map([](auto) {});
-  return alerts::complete_address(alerts::format_of(row), row.plain_address()).map([](auto&&) {});
+    return secrets::plain_size_of(row.sealed_address()).transform([](auto) {});
+  return alerts::complete_address(alerts::format_of(row), row.plain_address())
+      .transform([](auto&&) {});
 }
 
 Result<void> prepare_set_destination(const PrepareContext& context,
@@ -107,7 +108,7 @@ Result<void> prepare_set_destination(const PrepareContext& context,
     row.set_changed_by(context.by);
   }
   if (!command->keeps_address()) return validate_destination(row);
-  return alerts::Destination::parse(row).map([](auto&&) {});
+  return alerts::Destination::parse(row).transform([](auto&&) {});
 }
 
 Result<Outcome> apply_set_destination(Txn& txn, const store::SetDestinationCommand& command) {

@@ -58,7 +58,7 @@ Result<std::vector<store::Backfill>> list_running_backfills(const store::Reader&
 
 Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, std::uint64_t uid) {
   return read_message<store::BackfillTimes>(reader, store::keys::backfill_times(uid))
-      .map(decode_times);
+      .transform(decode_times);
 }
 
 Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::uint64_t uid) {

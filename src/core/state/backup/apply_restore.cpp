@@ -135,7 +135,7 @@ Result<Instant> find_decided_until(Txn& txn, const store::RestoreState& restore,
     return true;
   };
   add(restore.decided_until());
-  DK_TRY(txn.read<store::Time>(kDeletedUntilKey).map(add));
+  DK_TRY(txn.read<store::Time>(kDeletedUntilKey).transform(add));
   DK_TRY(scan_prefix<store::JobState>(txn.batch(), "s/",
                                       [&](auto, auto job) { return add(job.last_instant()); }));
   return latest;

@@ -15,7 +15,7 @@ using model::set_time;
 
 namespace {
 
-tl::unexpected<Error> unreadable(std::string_view name) {
+std::unexpected<Error> unreadable(std::string_view name) {
   return fail(ErrorCode::Corrupt, "store: unreadable calendar " + std::string(name));
 }
 

@@ -233,8 +233,8 @@ Result<NeedStatus> WaitJudge::judge(Instant time, int position) {
     DK_ASSIGN(auto status, judge_need(reader_, need, time, &zone_));
     return with_need(job_, need, std::move(status));
   }
-  DK_ASSIGN(const NeedStatus* found,
-            search(position, static_cast<std::size_t>(waiting - times_.data())));
+  const auto index = static_cast<std::size_t>(std::distance(std::as_const(times_).data(), waiting));
+  DK_ASSIGN(const NeedStatus* found, search(position, index));
   NeedStatus status = *found;
   const auto is_same = [&need](const store::Need& met) {
     return met.job() == need.job() && met.within_ns() == need.within_ns();

@@ -139,8 +139,9 @@ Result<void> doubt_reported_time(Txn& txn, std::uint64_t uid, Instant time) {
 }
 
 Result<void> doubt_restored_time(Txn& txn, std::uint64_t uid, Instant time) {
-  return OwedList::edit_later(
-      txn, uid, [time](OwedList& list) { return doubt_listed_run(list, time).map([](bool) {}); });
+  return OwedList::edit_later(txn, uid, [time](OwedList& list) {
+    return doubt_listed_run(list, time).transform([](bool) {});
+  });
 }
 
 Result<void> clear_unreported(OwedList& list) {

@@ -197,7 +197,7 @@ Result<void> finish_time_from_step(Txn& txn, const store::JobDefinition& definit
                                    std::int64_t id, Instant time, const std::string& step) {
   DK_ASSIGN(auto pipeline, new_pipeline_at(txn, definition, id, time));
   pipeline.run().set_finishes_owed(true);
-  return begin_at_step(txn, step, std::move(pipeline)).map([](bool) {});
+  return begin_at_step(txn, step, std::move(pipeline)).transform([](bool) {});
 }
 
 Result<Pipeline> create_reported_pipeline(Txn& txn, const store::JobDefinition& definition,

@@ -24,7 +24,8 @@ using store::LedgerRow;
 using store::RunSummary;
 
 Result<bool> has_graphs(Txn& txn) {
-  return txn.cluster_version().map([](ClusterVersion v) { return v >= kPipelineGraphVersion; });
+  return txn.cluster_version().transform(
+      [](ClusterVersion v) { return v >= kPipelineGraphVersion; });
 }
 
 // Of several runs of a repeating step, the one with the highest rank gives the outcome.

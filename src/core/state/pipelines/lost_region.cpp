@@ -94,7 +94,7 @@ Result<bool> may_have_run_elsewhere(const Pipeline& pipeline, StepId id, Instant
   DK_ASSERT(id < pipeline.graph().size());
   DK_ASSIGN(const auto takeover, find_unreported_takeover(pipeline, now));
   if (!takeover) return false;
-  return is_claimed(pipeline, id, *takeover).map(std::logical_not());
+  return is_claimed(pipeline, id, *takeover).transform(std::logical_not());
 }
 
 Result<void> claim_by_parents(const StepChange& change, Pipeline* pipeline) {

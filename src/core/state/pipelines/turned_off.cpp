@@ -42,7 +42,7 @@ Result<bool> is_job_turned_off(const Pipeline& pipeline, StepId id) {
   DK_ASSERT(id < pipeline.graph().size());
   DK_ASSIGN(const auto rows, find_job_rows(pipeline.reader(), pipeline.graph()[id].job()));
   if (rows && pipeline.graph().is_job_of(id, rows->definition)) return is_disabled_by_user(*rows);
-  return blocks_wanted_step(pipeline, id).map(std::logical_not());
+  return blocks_wanted_step(pipeline, id).transform(std::logical_not());
 }
 
 Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id) {
@@ -56,7 +56,7 @@ Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id,
   DK_ASSERT(id < pipeline.graph().size());
   if (id == kRootStep) return false;
   if (reason == store::LedgerRow::DELETED)
-    return blocks_wanted_step(pipeline, id).map(std::logical_not());
+    return blocks_wanted_step(pipeline, id).transform(std::logical_not());
   if (has_trait(reason, kOutsidePeriod)) return true;
   // The step does not say who had disabled it, so it counts as wanted once it is enabled again.
   if (reason != store::LedgerRow::DISABLED) return false;

@@ -64,7 +64,7 @@ Result<void> advance_to_reported(Txn& txn, const store::ReportedRun& run, const 
     attempt.set_target_number(row.target_number());
     *attempt.mutable_started_at() = row.has_started_at() ? row.started_at() : now;
   }
-  return apply_recall_run(txn, recall).map([](const Outcome&) {});
+  return apply_recall_run(txn, recall).transform([](const Outcome&) {});
 }
 
 // The old servers have ended the run, and have decided about its children.

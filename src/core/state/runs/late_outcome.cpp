@@ -67,7 +67,7 @@ Result<void> correct_target(Txn& txn, const store::Execution& row, store::OpenGr
 
 Result<store::RunSummary::Outcome> recorded_outcome(Txn& txn, std::uint64_t uid,
                                                     std::int64_t group) {
-  return read_finished_run(txn.batch(), uid, group).map(outcome_of);
+  return read_finished_run(txn.batch(), uid, group).transform(outcome_of);
 }
 
 Result<std::string> recorded_status(Txn& txn, std::uint64_t uid, std::int64_t group) {

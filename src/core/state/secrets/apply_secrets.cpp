@@ -18,7 +18,7 @@ std::string secret_key(std::string_view name) {
 
 Result<void> check_sealed_secret(const std::string& name, const store::SealedValue& value) {
   if (auto valid = model::check_secret_name(name); !valid) return valid;
-  return secrets::plain_size_of(value).map([](std::size_t) {});
+  return secrets::plain_size_of(value).transform([](std::size_t) {});
 }
 
 void subtract_secret(const store::Secret& secret, store::SecretUsage* usage) {

@@ -37,10 +37,7 @@ const std::map<std::string, Arrange> kSituations = {
     {"takeover", [](auto& facts, auto&) { facts.scheduler.takeover_until = kDue; }},
     {"recalled time", [](auto& facts, auto&) { facts.job.recalled_until = kDue; }},
     {"recalled run", [](auto&, auto& run) { run.is_recalled = true; }},
-    {"recovery pause",
-     [](auto& facts, auto&) {
-       facts.scheduler = {true, kDue + seconds(1)};
-     }},
+    {"recovery pause", [](auto& facts, auto&) { facts.scheduler = {true, kDue + seconds(1)}; }},
     {"canceled", [](auto&, auto& run) { run.withdrawal = Withdrawal::BackfillCanceled; }},
     {"replaced", [](auto&, auto& run) { run.withdrawal = Withdrawal::Replaced; }},
     {"edited", [](auto&, auto& run) { run.withdrawal = Withdrawal::Edited; }},

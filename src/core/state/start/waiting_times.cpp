@@ -74,7 +74,7 @@ Result<Verdict> may_end_wait(const store::Reader& reader, const FoundJob& job, I
   // Its nodes are not chosen yet, so a rival on any node may be in its way.
   if (!facts.rivals.taken.nodes.empty())
     request.node_holder = facts.rivals.taken.nodes.begin()->second;
-  const Verdict verdict = may_start(facts, request);
+  Verdict verdict = may_start(facts, request);
   if (!verdict.starts() && verdict.action != Verdict::Action::Queue) return verdict;
   // One turn at a time, so that times start in order, and each sees the run of the one before.
   DK_ASSIGN(const auto turns, read_turns(reader, job.state.uid()));

@@ -177,7 +177,7 @@ Result<Calendar> parse_any_format(std::string_view text, Instant now, const Time
     return invalid("the calendar is empty; for one without days, send {\"dates\": []}");
   if (start == "begin:") return expand_events({}, text, now, zone);
   if (start[0] == '{' || start[0] == '[') return parse_json_calendar(text, now);
-  return parse_date_list(text).map([](cron::Days days) { return Calendar{std::move(days)}; });
+  return parse_date_list(text).transform([](cron::Days days) { return Calendar{std::move(days)}; });
 }
 
 }  // namespace

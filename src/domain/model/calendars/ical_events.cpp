@@ -70,14 +70,15 @@ Result<std::int64_t> read_ical_duration(std::string_view written) {
   if (text.starts_with('P') && text.find('0') != text.npos &&
       text.find_first_not_of("PT0DHMS") == text.npos)
     return 0;
-  return cron::parse_iso_duration(text).map([](Duration length) { return length / seconds(1); });
+  return cron::parse_iso_duration(text).transform(
+      [](Duration length) { return length / seconds(1); });
 }
 
 std::int64_t whole_days(std::int64_t second) {
   return day_of_second(second + kSecondsPerDay / 2) * kSecondsPerDay;
 }
 
-tl::unexpected<Error> no_valid_date(const IcalProperty& property) {
+std::unexpected<Error> no_valid_date(const IcalProperty& property) {
   return invalid_at(property.line, property.name + " has no valid date, such as 20261225");
 }
 
@@ -207,9 +208,8 @@ class EventReader {
       if (slash != item.npos) length = read_ical_duration(item.substr(slash + 1));
       if (!length) {
         length =
-            read_time(property, item.substr(slash + 1), start).map([&time](const IcalTime& end) {
-              return end.seconds - time->seconds;
-            });
+            read_time(property, item.substr(slash + 1), start)
+                .transform([&time](const IcalTime& end) { return end.seconds - time->seconds; });
       }
       if (!length) return fail(length.error());
       event->added.push_back(

@@ -137,7 +137,7 @@ class ComponentReader {
 
 }  // namespace
 
-tl::unexpected<Error> invalid_at(std::size_t line, const std::string& message) {
+std::unexpected<Error> invalid_at(std::size_t line, const std::string& message) {
   return invalid("line " + std::to_string(line) + ": " + message);
 }
 

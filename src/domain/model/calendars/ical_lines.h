@@ -41,6 +41,6 @@ struct IcalComponents {
 // Reads every calendar in the text. One that is cut off is an error.
 Result<IcalComponents> read_ical_components(std::string_view text);
 
-tl::unexpected<Error> invalid_at(std::size_t line, const std::string& message);
+std::unexpected<Error> invalid_at(std::size_t line, const std::string& message);
 
 }  // namespace dkron::model

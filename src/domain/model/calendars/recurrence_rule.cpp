@@ -71,7 +71,7 @@ Result<RecurrenceRule> RecurrenceRule::parse(std::string_view text) {
 
 Result<void> RecurrenceRule::take(const std::string& name, std::string value) {
   const auto numbers = [&](std::int64_t lowest, std::int64_t highest, auto store) {
-    return read_numbers(name, value, lowest, highest).map(store);
+    return read_numbers(name, value, lowest, highest).transform(store);
   };
   if (name == "FREQ") {
     static constexpr std::string_view kNames[] = {"DAILY", "WEEKLY", "MONTHLY", "YEARLY"};

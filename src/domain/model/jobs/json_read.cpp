@@ -43,8 +43,8 @@ std::optional<Number> number_of(const JsonValue& value) {
   return whole_number<Number>(value.raw());
 }
 
-tl::unexpected<Error> wrong_type(std::string_view member, std::string_view wanted,
-                                 const JsonValue& got) {
+std::unexpected<Error> wrong_type(std::string_view member, std::string_view wanted,
+                                  const JsonValue& got) {
   return invalid("Job." + std::string(member) + " must be " + std::string(wanted) + ", not " +
                  std::string(kind_name(got)));
 }
@@ -488,7 +488,7 @@ Result<void> read_input(const JsonValue& value, std::string_view name, RunInputs
 
 Result<Job> read_job(const JsonValue& value, bool take_computed,
                      std::vector<std::string>* warnings) {
-  Result<Job> job(tl::in_place);  // It is expensive to move.
+  Result<Job> job(std::in_place);  // It is expensive to move.
   if (auto filled = fill_job(value, take_computed, warnings, &*job); !filled)
     job = fail(std::move(filled.error()));
   return job;

@@ -93,18 +93,16 @@ Result<RemotePlan> plan_docker_run(const RunContext& context, bool is_adopted,
 Descriptor docker_descriptor(TaskLoop& loop, bool allows_privileged) {
   const auto make = [&loop, allows_privileged] {
     return make_remote_executor(
-        loop, {.name = "docker",
-               .noun = "container",
-               .plan =
-                   [allows_privileged, sweeper = std::make_shared<DockerSweeper>()](
-                       const RunContext& context, const Handle* adopted) {
-                     return plan_docker_run(context, adopted != nullptr, allows_privileged,
-                                            sweeper);
-                   },
-               .config_to_keep =
-                   [](const Config& config) {
-                     return keep_settings(config, {"name", "kill_grace"});
-                   }});
+        loop,
+        {.name = "docker",
+         .noun = "container",
+         .plan =
+             [allows_privileged, sweeper = std::make_shared<DockerSweeper>()](
+                 const RunContext& context, const Handle* adopted) {
+               return plan_docker_run(context, adopted != nullptr, allows_privileged, sweeper);
+             },
+         .config_to_keep =
+             [](const Config& config) { return keep_settings(config, {"name", "kill_grace"}); }});
   };
   return make_container_descriptor({.name = "docker",
                                     .make = make,

@@ -168,7 +168,9 @@ Result<boost::json::object> AwsApi::send_with_retries(RemoteCall& call, const Aw
 }
 
 Result<std::string> AwsApi::region(RemoteCall& call) {
-  return identities_->get(call, key_).map([](const auto& identity) { return identity.region; });
+  return identities_->get(call, key_).transform([](const auto& identity) {
+    return identity.region;
+  });
 }
 
 bool is_temporary_aws_error(const Error& error) {

@@ -81,7 +81,7 @@ Descriptor ecs_descriptor(TaskLoop& loop) {
   };
   return make_container_descriptor(
       {.name = "ecs", .make = make, .settings = ecs_settings()}, [](const RunContext& context) {
-        return plan_ecs_run(context, nullptr, nullptr).map([](const RemotePlan&) {});
+        return plan_ecs_run(context, nullptr, nullptr).transform([](const RemotePlan&) {});
       });
 }
 

@@ -106,7 +106,7 @@ class EcsTask final : public RemoteWork {
     DK_ASSIGN(const auto task, describe(call));
     // A task that is already stopping keeps its own result.
     if (!may_be_running_ || codec::find_text(&task, "desiredStatus") == "STOPPED") return {};
-    return send_stop(call).map([this] { poll_interval_ = kFirstTaskPoll; });
+    return send_stop(call).transform([this] { poll_interval_ = kFirstTaskPoll; });
   }
 
   Result<void> clean_up(RemoteCall& call) override {
@@ -118,7 +118,7 @@ class EcsTask final : public RemoteWork {
     }
     if (!target_.owns_definition || definition_arn_.empty()) return {};
     return send(call, "DeregisterTaskDefinition", {{"taskDefinition", definition_arn_}})
-        .map([](const auto&) {});
+        .transform([](const auto&) {});
   }
 
  private:
@@ -130,7 +130,7 @@ class EcsTask final : public RemoteWork {
   Result<void> send_stop(RemoteCall& call) {
     return send(call, "StopTask",
                 {{"cluster", target_.cluster}, {"task", arn_}, {"reason", kEcsStopReason}})
-        .map([](const auto&) {});
+        .transform([](const auto&) {});
   }
 
   Result<void> register_definition(RemoteCall& call, boost::json::object definition) {
@@ -149,7 +149,7 @@ class EcsTask final : public RemoteWork {
     if (!response) return fail(response.error());
     const boost::json::object* definition = codec::find_object(&*response, "taskDefinition");
     definition_arn_ = codec::find_text(definition, "taskDefinitionArn");
-    return find_watched_container(definition, target_).map([this](WatchedContainer watched) {
+    return find_watched_container(definition, target_).transform([this](WatchedContainer watched) {
       watched_ = std::move(watched);
     });
   }
@@ -171,7 +171,7 @@ class EcsTask final : public RemoteWork {
     return missing();
   }
 
-  tl::unexpected<Error> missing() const {
+  std::unexpected<Error> missing() const {
     const bool may_appear = system_clock().steady() - created_at_ < kTaskVisibilityLimit;
     return fail(may_appear ? ErrorCode::Unavailable : ErrorCode::NotFound,
                 "ECS does not list the task");

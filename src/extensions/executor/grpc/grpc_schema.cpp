@@ -179,7 +179,8 @@ class PoolSchema final : public GrpcSchema, private protobuf::util::TypeResolver
       return invalid(R"(an Any of a well-known type must have only "@type" and "value")");
     }
     // The converter accepts some values of the wrong type, and then writes a malformed message.
-    if (status.ok()) return check_message(type, message, 1).map([&message] { return message; });
+    if (status.ok())
+      return check_message(type, message, 1).transform([&message] { return message; });
     std::string_view reason(status.message().data(), status.message().size());
     if (reason.starts_with(": ")) reason.remove_prefix(2);
     return invalid(std::string(reason));

@@ -110,7 +110,7 @@ Descriptor kubernetes_descriptor(TaskLoop& loop) {
        .settings = kube_settings(),
        .is_usable_here = has_kube_access},
       [](const RunContext& context) {
-        return plan_kube_run(context, false, nullptr).map([](const RemotePlan&) {});
+        return plan_kube_run(context, false, nullptr).transform([](const RemotePlan&) {});
       });
 }
 

@@ -233,7 +233,7 @@ class KubeJob final : public RemoteWork {
 
   Result<JobStatus> get_job(RemoteCall& call) {
     return send(call, {"cannot get the Job", "GET", "/apis/batch/v1", "/jobs/" + identity_.name})
-        .map(read_job_status);
+        .transform(read_job_status);
   }
 
   Result<std::optional<RemoteExit>> finish(RemoteCall& call, const PodState& pod) {

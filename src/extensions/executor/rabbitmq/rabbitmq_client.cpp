@@ -77,7 +77,7 @@ amqp_basic_properties_t to_amqp_properties(const RabbitMessage& message, amqp_ta
 }
 
 // In the words of Dkron 4's client library.
-tl::unexpected<Error> amqp_exception(int code, std::string_view reason) {
+std::unexpected<Error> amqp_exception(int code, std::string_view reason) {
   return fail(ErrorCode::Unavailable,
               fmt::format("Exception ({}) Reason: {}", code, go::quote(reason)));
 }

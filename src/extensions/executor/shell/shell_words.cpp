@@ -36,7 +36,7 @@ class Splitter {
   }
 
  private:
-  static tl::unexpected<Error> broken() {
+  static std::unexpected<Error> broken() {
     return fail(ErrorCode::InvalidArgument, "invalid command line string");
   }
   bool is_single_quoted() const { return quote_ == Quote::Single || quote_ == Quote::BackSingle; }

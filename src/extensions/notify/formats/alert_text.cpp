@@ -39,8 +39,7 @@ std::string printable_text(std::string_view raw) {
 
 std::string printable_line(std::string_view raw, std::size_t limit_bytes) {
   std::string line = printable_text(raw);
-  std::ranges::replace_if(
-      line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
+  std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
   return shortened(go::trim_space(line), limit_bytes);
 }
 

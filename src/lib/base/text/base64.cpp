@@ -9,7 +9,7 @@ namespace {
 constexpr std::string_view kAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-tl::unexpected<Error> illegal_base64(std::size_t position) {
+std::unexpected<Error> illegal_base64(std::size_t position) {
   return fail(ErrorCode::InvalidArgument,
               "illegal base64 data at input byte " + std::to_string(position));
 }

@@ -84,9 +84,9 @@ class Exchange::Impl final : public ResponseSink {
   void finish_headers();
   bool refuses_resend();
 
-  tl::unexpected<Error> failed(const Hop& hop, ErrorCode code, std::string_view text,
-                               ErrorDetail detail = ErrorDetail::None) const;
-  tl::unexpected<Error> transport_error(const Hop& hop, CURLcode code);
+  std::unexpected<Error> failed(const Hop& hop, ErrorCode code, std::string_view text,
+                                ErrorDetail detail = ErrorDetail::None) const;
+  std::unexpected<Error> transport_error(const Hop& hop, CURLcode code);
   std::string socket_error(std::string_view call, int error) const;
   std::string connection_ends();
 
@@ -459,8 +459,8 @@ curl_socket_t Exchange::Impl::open_socket(void* self, curlsocktype,
 }
 
 // `Get "http://host/": text`, with the method in Go's spelling.
-tl::unexpected<Error> Exchange::Impl::failed(const Hop& hop, ErrorCode code,
-                                             std::string_view text, ErrorDetail detail) const {
+std::unexpected<Error> Exchange::Impl::failed(const Hop& hop, ErrorCode code, std::string_view text,
+                                              ErrorDetail detail) const {
   std::string operation = hop.method;
   for (std::size_t i = 1; i < operation.size(); ++i) {
     if (operation[i] >= 'A' && operation[i] <= 'Z')
@@ -494,7 +494,7 @@ std::string Exchange::Impl::connection_ends() {
          text(CURLINFO_PRIMARY_IP, CURLINFO_PRIMARY_PORT);
 }
 
-tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode code) {
+std::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode code) {
   long system_error = 0;
   curl_easy_getinfo(easy_.get(), CURLINFO_OS_ERRNO, &system_error);
   const int error = static_cast<int>(system_error);

@@ -50,7 +50,7 @@ std::string_view host_and_port(std::string_view url) {
   return at == whole.npos ? whole : whole.substr(at + 1);
 }
 
-tl::unexpected<Error> parse_error(std::string_view url, std::string_view reason) {
+std::unexpected<Error> parse_error(std::string_view url, std::string_view reason) {
   return fail(ErrorCode::InvalidArgument, "parse " + go::quote(url) + ": " + std::string(reason));
 }
 

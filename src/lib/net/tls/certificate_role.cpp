@@ -23,7 +23,7 @@ std::string common_name_of(X509* certificate) {
   return name;
 }
 
-tl::unexpected<Error> reject_certificate(const std::string& why) {
+std::unexpected<Error> reject_certificate(const std::string& why) {
   return fail(ErrorCode::Unavailable, "certificate rejected: " + why);
 }
 

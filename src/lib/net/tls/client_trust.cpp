@@ -216,7 +216,7 @@ TrustPtr trust_in_anybody() {
 }
 
 void append_file_version(const std::string& path, std::string* key) {
-  struct stat status {};
+  struct stat status{};
   if (path.empty()) return key->push_back('\0');
   ::stat(path.c_str(), &status);  // A missing file has the version 0.
   fmt::format_to(std::back_inserter(*key), "{}{}{} {} {}.{}", '\0', path, status.st_ino,

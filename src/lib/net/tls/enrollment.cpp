@@ -142,7 +142,7 @@ class EnrollmentClient {
     ::SSL_set_bio(session, bio, bio);
     const auto done = complete([session] { return ::SSL_connect(session); });
     if (!verified_) return fail(ErrorCode::Unauthenticated, verified_.error().message);
-    return done.map([](std::size_t) {});
+    return done.transform([](std::size_t) {});
   }
 
   const EnrollmentCall& call_;

@@ -22,7 +22,7 @@ std::string last_cause() {
   return reason == nullptr ? "not a PEM file of the expected kind" : reason;
 }
 
-tl::unexpected<Error> unusable_file(const Path& file, const std::string& cause) {
+std::unexpected<Error> unusable_file(const Path& file, const std::string& cause) {
   return fail(ErrorCode::InvalidArgument, "tls: " + file.string() + ": " + cause);
 }
 

@@ -79,7 +79,7 @@ class DefinitionOrders::Order {
     std::string name;
     std::uint64_t uid = 0;
   };
-  template <class Type, Type Row::*kMember>
+  template <class Type, Type Row::* kMember>
   using Member = boost::multi_index::member<Row, Type, kMember>;
   using Rows = boost::multi_index_container<
       Row, boost::multi_index::indexed_by<

@@ -91,7 +91,7 @@ Result<std::string> job_list_json(const Services& services, JobCache& cache,
                                   const Exchange& exchange, const std::vector<state::JobRef>& jobs,
                                   Instant now) {
   if (!exchange.flag("with_troubles"))
-    return render_jobs(services, cache, exchange.grant(), jobs).map(&concatenate);
+    return render_jobs(services, cache, exchange.grant(), jobs).transform(&concatenate);
   DK_ASSIGN(const Instant late_before,
             read_late_before(services.store.reader(), services.index, now));
   auto list = JsonWriter::array();

@@ -244,9 +244,9 @@ TEST(JobCache, forgets_the_least_recently_used_at_its_limit) {
     ASSERT_TRUE(cache.get(reader, {refs[0]}));  // Always in use.
   }
   EXPECT_EQ(reader.reads, 110);
-  cache.get(reader, {refs[0], refs[109], refs[50]});
+  ASSERT_TRUE(cache.get(reader, {refs[0], refs[109], refs[50]}));
   EXPECT_EQ(reader.reads, 110);
-  cache.get(reader, {refs[1]});
+  ASSERT_TRUE(cache.get(reader, {refs[1]}));
   EXPECT_EQ(reader.reads, 111);
 }
 

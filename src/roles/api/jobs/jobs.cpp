@@ -62,7 +62,7 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
   if (exchange.request().method != net::Method::Post || index.find(name, &existing)) return {};
   const auth::Action create{auth::on_job(auth::Capability::Write), bit(auth::Verb::Create),
                             "/v1/jobs", name};
-  return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
+  return auth::authorize(exchange.grant().shared_principal(), create).transform([](const auto&) {});
 }
 
 Reply answer_created(const Services& services, const ExchangePtr& exchange,

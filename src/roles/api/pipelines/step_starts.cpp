@@ -71,7 +71,7 @@ std::vector<std::string> warn_of_continued_run(const std::string& job,
 
 Result<std::string> warn_of_bypassed_run(const store::Reader& reader, const std::string& job,
                                          const store::PipelineRun& run, Instant now) {
-  const std::string warning =
+  std::string warning =
       "the replay does not count for pipeline run " + std::to_string(run.root().group()) +
       (state::is_running(run) ? ", which is in progress" : ", which has not succeeded") +
       ", so steps may run in both";

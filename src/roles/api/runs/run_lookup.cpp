@@ -138,7 +138,7 @@ Result<RunId> resolve_run_hash(const Services& services, const auth::Principal& 
                   "; use the number that `dkron runs` shows, or DKRON_EXECUTION_GROUP");
 }
 
-tl::unexpected<Error> run_of_other_job(const RunId& id, const std::string& named_job) {
+std::unexpected<Error> run_of_other_job(const RunId& id, const std::string& named_job) {
   DK_ASSERT(id.hash.empty() && id.job != named_job);
   return fail(ErrorCode::NotFound,
               fmt::format("run {} belongs to job {}, not to job {}", id.run,

@@ -25,6 +25,6 @@ Result<RunId> resolve_run_hash(const Services& services, const auth::Principal& 
                                const std::string& named_job);
 
 // The error for a run that belongs to another job than the named one.
-tl::unexpected<Error> run_of_other_job(const RunId& id, const std::string& named_job);
+std::unexpected<Error> run_of_other_job(const RunId& id, const std::string& named_job);
 
 }  // namespace dkron::api

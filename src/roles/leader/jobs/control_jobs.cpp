@@ -224,8 +224,9 @@ Result<raft::Command> LeaderControl::make_set_command(const model::SharedJob& jo
   // The version matters only for an edit, which is planned on a worker thread.
   state::ClusterVersion version = state::kMaxClusterVersion;
   if (stored != nullptr && (job->jitter > Duration(0) || job->disabled)) {
-    DK_ASSIGN(version,
-              state::read_cluster(services_.runner.store.reader()).map(state::cluster_version_of));
+    DK_ASSIGN(
+        version,
+        state::read_cluster(services_.runner.store.reader()).transform(state::cluster_version_of));
   }
   DK_ASSIGN(auto&& command, state::plan_save(job, stored, services_.runner.server_zone,
                                              services_.runner.clock.wall(), version));

@@ -15,8 +15,7 @@ class LinkPacing : public testing::Test {
     const Done done = [this](const Result<void>& result) {
       results.push_back(result ? ErrorCode::Ok : result.error().code);
     };
-    pacer.run(
-        links, [this](Done then) { started.push_back(std::move(then)); }, done);
+    pacer.run(links, [this](Done then) { started.push_back(std::move(then)); }, done);
   }
 
   ManualClock clock{Instant::from_unix(1)};

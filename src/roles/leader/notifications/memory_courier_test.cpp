@@ -17,7 +17,7 @@ class MemoryCourierTest : public testing::Test {
   void add(const std::string& destination = "a", std::size_t size_bytes = 0) {
     const auto send = [this](const std::atomic<bool>&) -> notify::SendResult {
       tried_at_.push_back(clock_.steady() / seconds(1));
-      if (error_) return tl::make_unexpected(*error_);
+      if (error_) return std::unexpected(*error_);
       return "status 200";
     };
     courier_.add({"webhook", destination, size_bytes, send}, "job");

@@ -45,7 +45,7 @@ void NetworkTransport::send(const store::AlertMessage& message,
     const auto notification = router->compose(message);
     const notify::SendResult sent = notification
                                         ? notification->send(is_stopping_)
-                                        : tl::unexpected(notify::SendError{notification.error()});
+                                        : std::unexpected(notify::SendError{notification.error()});
     if (!sent)
       report_failure({{0}, {}, ""}, alerts::channel_of(message.destination()),
                      sent.error().message);

@@ -36,7 +36,7 @@ TEST(PeerAddresses, servers_that_have_moved_keep_their_connections_through_trans
   for (std::size_t i = 0; i < 2; ++i) {
     publish(i);
     cluster.node(i).options.multiplier = 2;
-    cluster.node(i).options.dial = [&](const Server& server, auto done) {
+    cluster.node(i).options.dial = [&](const Server& server, const auto& done) {
       ++dials;
       const std::lock_guard lock(mutex);
       UniqueFd fd = testing::connect_to_port(ports[server.node_name]);

@@ -8,7 +8,7 @@
 namespace dkron::raft {
 
 std::optional<std::uint64_t> free_bytes_in(const Path& directory) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(directory.c_str(), &disk) != 0 || disk.f_blocks == 0) return std::nullopt;
   if (disk.f_files != 0 && disk.f_ffree == 0) return 0;  // No file can be created.
   return std::uint64_t{::geteuid() == 0 ? disk.f_bfree : disk.f_bavail} * disk.f_frsize;

@@ -29,7 +29,7 @@ std::size_t header_size(std::string_view bytes) {
   return format == kFormat ? kEntryHeaderBytes : 0;
 }
 
-tl::unexpected<Error> damaged(std::string_view what) {
+std::unexpected<Error> damaged(std::string_view what) {
   return fail(ErrorCode::Corrupt, "damaged Raft entry: " + std::string(what));
 }
 

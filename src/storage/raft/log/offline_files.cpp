@@ -67,8 +67,8 @@ Result<void> OfflineFiles::load(Loaded* loaded) {
   return {};
 }
 
-tl::unexpected<Error> OfflineFiles::failed(int status) {
-  return tl::unexpected<Error>(start_error(status, io_.errmsg, directory_));
+std::unexpected<Error> OfflineFiles::failed(int status) {
+  return std::unexpected<Error>(start_error(status, io_.errmsg, directory_));
 }
 
 }  // namespace dkron::raft

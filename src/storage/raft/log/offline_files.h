@@ -37,7 +37,7 @@ class OfflineFiles {
   Result<void> open(const Path& directory, const Path& named);
   Result<void> load(Loaded* loaded);
   // An Error for a status of io().
-  tl::unexpected<Error> failed(int status);
+  std::unexpected<Error> failed(int status);
 
   struct raft_io& io() { return io_; }
   void run_once() { uv_run(&loop_, UV_RUN_ONCE); }

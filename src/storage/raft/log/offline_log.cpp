@@ -91,7 +91,7 @@ Result<std::vector<std::string>> find_log_files(const Path& directory) {
 }
 
 // The library calls a full disk an input/output error, which looks like the end of the log.
-tl::unexpected<Error> copy_error(const Path& file, const Path& to, const std::error_code& error) {
+std::unexpected<Error> copy_error(const Path& file, const Path& to, const std::error_code& error) {
   std::error_code ignored;
   const std::uintmax_t size_bytes = std::filesystem::file_size(file, ignored);
   const auto space = std::filesystem::space(to, ignored);

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kRequestBytes = 13;
 constexpr std::size_t kSumBytes = 16;
 
-tl::unexpected<Error> connection_error(int errno_value) {
+std::unexpected<Error> connection_error(int errno_value) {
   if (errno_value == EAGAIN || errno_value == EWOULDBLOCK) {
     return fail(ErrorCode::Timeout, "the transfer is stalled");
   }

@@ -119,7 +119,8 @@ Result<AclToken> request_bootstrap(const Flags& given) {
   Flags flags = given;
   flags.given.try_emplace("token", 1, "");
   if (acl_uses_api(flags))
-    return call_acl_route(flags, "POST", "bootstrap", {{"name", "bootstrap"}}).map(token_from_json);
+    return call_acl_route(flags, "POST", "bootstrap", {{"name", "bootstrap"}})
+        .transform(token_from_json);
   AclToken token;
   token.set_name("bootstrap");
   return upsert_new_token(flags, std::move(token), true);
@@ -134,7 +135,7 @@ Result<AclToken> request_token(const Flags& flags, AclToken wanted) {
                     {"policies", std::move(policies)}};
   if (wanted.has_expire_time())
     body["expire_time"] = format_rfc3339(model::get_wire_time(wanted.expire_time()));
-  return call_acl_route(flags, "POST", "tokens", body).map(token_from_json);
+  return call_acl_route(flags, "POST", "tokens", body).transform(token_from_json);
 }
 
 Result<AclToken> fetch_token(const Flags& flags, const std::string& accessor) {
@@ -143,19 +144,19 @@ Result<AclToken> fetch_token(const Flags& flags, const std::string& accessor) {
     const auto object = call_acl_route(flags, "GET", path);
     if (object && text_of(*object, "kind") == "anonymous")
       return fail(ErrorCode::NotFound, "authentication is off on this server");
-    return object.map(token_from_json);
+    return object.transform(token_from_json);
   }
   pro::ACLTokenInfoRequest request;
   request.set_accessor(accessor);
   return call_acl_service<pro::ACLTokenInfoResponse>(flags, "ACLTokenInfo", request)
-      .map([](const auto& response) -> AclToken { return response.token(); });
+      .transform([](const auto& response) -> AclToken { return response.token(); });
 }
 
 Result<std::vector<AclToken>> fetch_tokens(const Flags& flags) {
   if (acl_uses_api(flags)) return list_acl_route(flags, "tokens?_end=1000000", token_from_json);
   return call_acl_service<pro::ACLTokenListResponse>(flags, "ACLTokenList",
                                                      google::protobuf::Empty())
-      .map([](const auto& response) {
+      .transform([](const auto& response) {
         return std::vector<AclToken>(response.tokens().begin(), response.tokens().end());
       });
 }
@@ -163,19 +164,19 @@ Result<std::vector<AclToken>> fetch_tokens(const Flags& flags) {
 Result<void> request_token_deletion(const Flags& flags, const std::string& accessor) {
   if (acl_uses_api(flags)) {
     return call_acl_route(flags, "DELETE", "tokens/" + net::encode_segment(accessor))
-        .map(kIgnoreResponse);
+        .transform(kIgnoreResponse);
   }
   pro::ACLTokenDeleteRequest request;
   request.set_accessor(accessor);
   return call_acl_service<pro::ACLTokenDeleteResponse>(flags, "ACLTokenDelete", request)
-      .map(kIgnoreResponse);
+      .transform(kIgnoreResponse);
 }
 
 Result<void> send_policy(const Flags& flags, const AclPolicy& policy) {
   if (acl_uses_api(flags)) {
     return call_acl_route(flags, "POST", "policies",
                           {{"Name", policy.name()}, {"Rules", policy.rules()}})
-        .map(kIgnoreResponse);
+        .transform(kIgnoreResponse);
   }
   pro::ACLPolicyUpsertRequest request;
   *request.mutable_policy() = policy;
@@ -191,18 +192,18 @@ Result<void> send_policy(const Flags& flags, const AclPolicy& policy) {
 Result<AclPolicy> fetch_policy(const Flags& flags, const std::string& name) {
   if (acl_uses_api(flags))
     return call_acl_route(flags, "GET", "policies/" + net::encode_segment(name))
-        .map(policy_from_json);
+        .transform(policy_from_json);
   pro::ACLPolicyInfoRequest request;
   request.set_name(name);
   return call_acl_service<pro::ACLPolicyInfoResponse>(flags, "ACLPolicyInfo", request)
-      .map([](const auto& response) -> AclPolicy { return response.policy(); });
+      .transform([](const auto& response) -> AclPolicy { return response.policy(); });
 }
 
 Result<std::vector<AclPolicy>> fetch_policies(const Flags& flags) {
   if (acl_uses_api(flags)) return list_acl_route(flags, "policies", policy_from_json);
   return call_acl_service<pro::ACLPolicyListResponse>(flags, "ACLPolicyList",
                                                       google::protobuf::Empty())
-      .map([](const auto& response) {
+      .transform([](const auto& response) {
         return std::vector<AclPolicy>(response.policies().begin(), response.policies().end());
       });
 }
@@ -210,12 +211,12 @@ Result<std::vector<AclPolicy>> fetch_policies(const Flags& flags) {
 Result<void> request_policy_deletion(const Flags& flags, const std::string& name) {
   if (acl_uses_api(flags)) {
     return call_acl_route(flags, "DELETE", "policies/" + net::encode_segment(name))
-        .map(kIgnoreResponse);
+        .transform(kIgnoreResponse);
   }
   pro::ACLPolicyDeleteRequest request;
   request.set_name(name);
   return call_acl_service<pro::ACLPolicyDeleteResponse>(flags, "ACLPolicyDelete", request)
-      .map(kIgnoreResponse);
+      .transform(kIgnoreResponse);
 }
 
 }  // namespace dkron::cli

@@ -162,7 +162,7 @@ Result<Reply> create_acl_token(const Flags& flags) {
     if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
     token.add_policies(name);
   }
-  return request_token(flags, token).map(show_token);
+  return request_token(flags, token).transform(show_token);
 }
 
 Result<Reply> list_acl_tokens(const Flags& flags) {
@@ -171,7 +171,7 @@ Result<Reply> list_acl_tokens(const Flags& flags) {
 
 Result<Reply> show_acl_token(const Flags& flags) {
   DK_ASSIGN(const std::string accessor, acl_subject(flags, kAccessor));
-  return fetch_token(flags, accessor).map(show_token);
+  return fetch_token(flags, accessor).transform(show_token);
 }
 
 Result<Reply> delete_acl_token(const Flags& flags) {
@@ -244,9 +244,9 @@ Command acl_subcommand(std::string name, std::string summary, Operands operands,
 }  // namespace
 
 Command acl_command() {
-  Command bootstrap =
-      acl_subcommand("bootstrap", "Create the first management token", "", {},
-                     [](const Flags& flags) { return request_bootstrap(flags).map(show_token); });
+  Command bootstrap = acl_subcommand(
+      "bootstrap", "Create the first management token", "", {},
+      [](const Flags& flags) { return request_bootstrap(flags).transform(show_token); });
   bootstrap.description =
       "Creates the first management token and prints its secret. This works once. If you lose\n"
       "all management tokens, create the file acl-bootstrap-reset in a server's data directory\n"
@@ -270,8 +270,9 @@ Command acl_command() {
       acl_subcommand("delete", "Revoke a token", accessor, kTokenDeleteOptions, delete_acl_token),
       acl_subcommand("info", "Show a token", accessor, kTokenInfoOptions, show_acl_token),
       acl_subcommand("list", "List tokens", "", {}, list_acl_tokens, list_of(kTokenTable)),
-      acl_subcommand("self", "Show the token in use", "", {},
-                     [](const Flags& flags) { return fetch_token(flags, "").map(show_token); })};
+      acl_subcommand("self", "Show the token in use", "", {}, [](const Flags& flags) {
+        return fetch_token(flags, "").transform(show_token);
+      })};
   Command group{"acl", "Manage ACL tokens and policies", "", "", {}, nullptr, {}};
   group.commands = {std::move(bootstrap), std::move(policy), std::move(token)};
   group.shared = kAclOptions;

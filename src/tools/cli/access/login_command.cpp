@@ -159,7 +159,7 @@ Result<void> revoke_session(const ApiClient& client, const std::string& secret,
   for (const std::string& url : urls) {
     ApiClient server = client.pinned_to(url);
     server.set_authorization([&secret](const std::string&) { return "Bearer " + secret; });
-    revoked = server.call("POST", "/v1/auth/logout").map([](const auto&) {});
+    revoked = server.call("POST", "/v1/auth/logout").transform([](const auto&) {});
     if (revoked) break;
   }
   return revoked;

@@ -216,8 +216,8 @@ Result<void> warn_about_secrets(const Path& file, const archive::Contents& conte
   const auto warn = [](const std::string& problem) {
     if (!problem.empty()) print_line("warning: " + problem);
   };
-  if (keys) DK_TRY(check_secrets(file, *keys).map(warn));
-  if (server != nullptr) return check_secrets(file, contents, *server).map(warn);
+  if (keys) DK_TRY(check_secrets(file, *keys).transform(warn));
+  if (server != nullptr) return check_secrets(file, contents, *server).transform(warn);
   if (!keys && !contents.secrets.empty()) {
     warn("without the old secrets-key-file, the new cluster cannot decrypt " +
          state::describe_undecryptable(contents.secrets, {}));
@@ -356,7 +356,7 @@ Result<Reply> restore_snapshot(const Flags& flags) {
   const auto plan = plan_restore(file, contents, safety, *present, flags);
   if (!plan || (plan->selection && plan->selection->steps.empty())) {
     std::filesystem::remove(safety, ignored);
-    return plan.map([&result](const RestorePlan&) { return Reply{.data = result}; });
+    return plan.transform([&result](const RestorePlan&) { return Reply{.data = result}; });
   }
   DK_TRY(warn_about_secrets(plan->file, plan->contents, keys, &client));
   if (is_dry_run) return Reply{.data = result, .text = "Dry run: nothing was changed."};

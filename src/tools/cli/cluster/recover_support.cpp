@@ -134,9 +134,9 @@ Result<recover::Inspection> read_report(const std::string& where, const Flags& f
   return report;
 }
 
-tl::unexpected<Error> failed(Error error) {
+std::unexpected<Error> failed(Error error) {
   if (error.code == ErrorCode::InvalidArgument) error.code = ErrorCode::Internal;
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 Result<void> check_lost(const recover::Plan& plan, std::uint64_t overruled_epoch,

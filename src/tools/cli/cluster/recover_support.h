@@ -40,7 +40,7 @@ Result<recover::Inspection> report_on(const Path& data_directory, const Flags& f
 Result<recover::Inspection> read_report(const std::string& where, const Flags& flags);
 
 // Errors of recover/ speak of data, not of the command line, so no usage belongs behind them.
-tl::unexpected<Error> failed(Error error);
+std::unexpected<Error> failed(Error error);
 
 std::string describe(const recover::Inspection& found);
 // What became of this server, and what to do next.

@@ -44,7 +44,7 @@ std::ptrdiff_t count_with(const json::array& rows, const char* field, const char
   });
 }
 
-tl::unexpected<Error> wrong_node_state(const DemoNode& node) {
+std::unexpected<Error> wrong_node_state(const DemoNode& node) {
   return fail(ErrorCode::Conflict, node.name + " is " + node.state());
 }
 

@@ -100,14 +100,14 @@ Result<void> run_demo_shell(DemoCluster& cluster, const std::string& line,
   if ((words[0] == "cd" || words[0] == "export") && line.find_first_of(";&") == line.npos)
     return invalid("each line runs in a new shell, so write `" + line + " && COMMAND`");
   // On a terminal, Ctrl-C ends the command and not the demo.
-  struct sigaction before {};
+  struct sigaction before{};
   ::sigaction(SIGINT, nullptr, &before);
   if (::isatty(STDIN_FILENO) != 0) ::signal(SIGINT, SIG_IGN);
   const auto status = cluster.run_shell(line);
   ::sigaction(SIGINT, &before, nullptr);
   constexpr int kNotFoundStatus = 127;
   if (status == kNotFoundStatus) print_line("Type `help` for the commands of the demo.");
-  return status.map([](int) {});
+  return status.transform([](int) {});
 }
 
 // Returns false when the user quits.

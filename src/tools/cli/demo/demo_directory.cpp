@@ -45,7 +45,7 @@ void remove_abandoned_demos(const Path& parent) {
     const std::string name = next->path().filename();
     if (!name.starts_with(kDemoPrefix)) continue;
     const auto directory = open_file(next->path(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-    struct stat status {};
+    struct stat status{};
     if (directory && ::fstat(directory->get(), &status) == 0 && status.st_uid == ::geteuid() &&
         read_file(next->path() / kDemoMarker, name.size()).value_or("") == name &&
         ::flock(directory->get(), LOCK_EX | LOCK_NB) == 0)
@@ -63,7 +63,7 @@ void end_after_cleanup(int number) {
 }
 
 void clean_up_on_signals() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = end_after_cleanup;
   action.sa_flags = SA_NODEFER;
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) {

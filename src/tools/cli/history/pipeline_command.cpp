@@ -83,7 +83,7 @@ Result<Reply> list_pipelines(const Flags& flags) {
 Result<Reply> show_pipeline(const Flags& flags) {
   const PipelineRunRef named = named_pipeline_run(flags);
   const ApiClient client = client_of(flags);
-  DK_ASSIGN(auto run, object_from(client.get_list(named.path()).map(&net::FetchResult::body)));
+  DK_ASSIGN(auto run, object_from(client.get_list(named.path()).transform(take_body)));
   if (flags.is_on("wait")) {
     DK_ASSIGN(run, await_pipeline_run(client, named, text_of(run, "status") != "running"));
   }

@@ -182,7 +182,7 @@ Result<std::string> status_query(const std::string& status) {
 // The server cannot filter by the running state.
 Result<Reply> list_running_jobs(const Flags& flags, const std::string& path) {
   DK_ASSIGN(const auto running, find_running_jobs(flags));
-  DK_ASSIGN(auto all, array_from(client_of(flags).get_list(path).map(&net::FetchResult::body)));
+  DK_ASSIGN(auto all, array_from(client_of(flags).get_list(path).transform(take_body)));
   const std::int64_t limit =
       flags.has("limit") ? config::read_int(flags.get("limit", kJobListOptions)) : INT64_MAX;
   json::array jobs;

@@ -146,9 +146,8 @@ Result<Reply> show_job_status(const Flags& flags) {
   if (describes) query += "&explain_nodes=true";
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto job, object_from(client.call("GET", job_path(name) + query)));
-  const auto executions =
-      array_from(client.get_list(job_path(name) + "/executions?output_size_limit=0")
-                     .map(&net::FetchResult::body));
+  const auto executions = array_from(
+      client.get_list(job_path(name) + "/executions?output_size_limit=0").transform(take_body));
   if (!executions) print_warnings({"executions are not shown: " + executions.error().message});
   json::array running;
   json::value last;
@@ -162,8 +161,7 @@ Result<Reply> show_job_status(const Flags& flags) {
   }
   const auto backfill = object_from(client.call("GET", job_path(name) + "/backfill"));
   const auto queue = client.get_list("/v1/waiting?_start=0&_end=10&job=" + net::encode_query(name));
-  const json::array waiting =
-      array_from(queue.map(&net::FetchResult::body)).value_or(json::array());
+  const json::array waiting = array_from(queue.transform(take_body)).value_or(json::array());
   const std::uint64_t waiting_count =
       queue ? whole_number(net::find_header(queue->headers, "X-Total-Count")).value_or(0) : 0;
   const char* state = !running.empty()                    ? "running"

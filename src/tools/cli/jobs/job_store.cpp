@@ -65,7 +65,9 @@ Result<jobfile::Stored<T>> to_stored(const Result<net::FetchResult>& response, R
     return jobfile::Stored<T>{.is_unknown = response->status == 403,
                               .is_denied = response->status == 403};
   if (!ApiClient::is_success(*response)) return ApiClient::failure(*response, ErrorCode::Io);
-  return read(response->body).map([](T&& value) { return jobfile::Stored<T>{std::move(value)}; });
+  return read(response->body).transform([](T&& value) {
+    return jobfile::Stored<T>{std::move(value)};
+  });
 }
 
 Result<jobfile::Stored<model::Job>> to_stored_job(const Result<net::FetchResult>& response) {
@@ -206,7 +208,7 @@ Result<std::vector<std::string>> JobStore::list_names(const std::string& path) c
 Result<std::vector<JobStore::Revision>> JobStore::list_revisions(const std::string& name) const {
   return fetch_each<Revision>(
       client_, job_path(name) + "/history?_start=0", [](const codec::JsonValue& version) {
-        return read_stored_job(json_field(version, "job")).map([&version](model::Job&& job) {
+        return read_stored_job(json_field(version, "job")).transform([&version](model::Job&& job) {
           return Revision{json_field(version, "revision").text(), std::move(job)};
         });
       });

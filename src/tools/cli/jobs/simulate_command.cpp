@@ -59,8 +59,8 @@ constexpr std::array kSimulateOptions{
 
 using GivenDurations = std::map<std::string, Duration>;
 
-tl::unexpected<Error> bad_flag_value(const std::string& flag, const std::string& value,
-                                     const std::string& advice) {
+std::unexpected<Error> bad_flag_value(const std::string& flag, const std::string& value,
+                                      const std::string& advice) {
   return usage_error("invalid value " + go::quote(value) + " for --" + flag + ": " + advice);
 }
 

@@ -30,7 +30,7 @@ bool prints_by_itself(const Output& output) {
 // Unless a secret is lost, the status stays, or a script would repeat what the command has changed.
 Result<void> check_text_written(const Output& output, const Reply& reply) {
   if (prints_by_itself(output) || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return {};
-  struct stat file {};
+  struct stat file{};
   const bool is_unwanted =
       ::fstat(STDOUT_FILENO, &file) != 0 || S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode);
   if (is_unwanted) return {};  // It was closed, or its reader has had enough.

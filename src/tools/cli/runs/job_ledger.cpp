@@ -104,7 +104,7 @@ Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
       const auto rows,
       array_from(
           client.get_list(job_path(name) + "/ledger?_start=0&_end=" + (has_time ? "25000" : "1"))
-              .map(&net::FetchResult::body)));
+              .transform(take_body)));
   const Instant end = std::min(span.last, system_clock().wall());
   DK_ASSIGN(const auto latest,
             object_from(client.call(

@@ -159,7 +159,7 @@ Result<void> print_output_until_end(const ApiClient& client, const std::string& 
   OutputFollower follower(std::nullopt, print_at_once);
   const auto followed = follower.follow(client, path);
   if (follower.is_within_line()) print("\n");
-  return followed.map([](bool) {});
+  return followed.transform([](bool) {});
 }
 
 Command job_logs_command() {

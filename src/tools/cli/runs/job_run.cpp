@@ -191,7 +191,7 @@ void stream_new_executions(const ApiClient& client, const std::string& name,
   const std::string path = job_path(name) + "/executions";
   const auto executions =
       array_from(client.get_list(path + "?_order=ASC&output_size_limit=0&consistent=true")
-                     .map(&net::FetchResult::body));
+                     .transform(take_body));
   for (const json::value& value : executions.value_or(json::array())) {
     const json::object* execution = value.if_object();
     if (execution == nullptr || text_of(*execution, "group_id") != group) continue;

@@ -204,7 +204,7 @@ class ClusterInit {
     if (!is_decided()) DK_TRY(create());
     DK_TRY(files_.install_draft(files_.unfinished_file()));
     return files_.user.run(
-        [this] { return recover::finish(files_.data_dir).map([](const Path&) {}); });
+        [this] { return recover::finish(files_.data_dir).transform([](const Path&) {}); });
   }
 
   Result<void> create() {

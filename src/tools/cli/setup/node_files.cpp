@@ -89,7 +89,7 @@ Result<void> check_config_text(const std::string& text) {
 // A directory need not exist yet.
 Result<void> check_backup_location(const std::string& location) {
   if (location.empty() || location.find("://") != std::string::npos)
-    return config::parse_s3_url(location).map([](const config::S3Location&) {});
+    return config::parse_s3_url(location).transform([](const config::S3Location&) {});
   std::error_code ignored;
   Path existing = location;
   while (!std::filesystem::exists(existing, ignored) && existing.has_relative_path())

@@ -47,7 +47,7 @@ Result<std::string> unit_property(const std::string& name) {
                                  (shown ? shown->errors : shown.error().message));
 }
 
-tl::unexpected<Error> unknown_account(const std::string& setting) {
+std::unexpected<Error> unknown_account(const std::string& setting) {
   return fail(ErrorCode::NotFound, "dkron.service has " + setting +
                                        ", which does not exist. Create it, or run `systemctl "
                                        "edit dkron`");
@@ -81,7 +81,7 @@ Result<NodeUser> NodeUser::of(const Path& config_dir) {
 
 Result<NodeUser> NodeUser::of_data(const Path& data_dir) {
   if (has_service() && is_same_path(data_dir, kSystemDataDir)) return of(kSystemConfigDir);
-  struct stat status {};
+  struct stat status{};
   if (::geteuid() != 0 || ::stat(data_dir.c_str(), &status) != 0 || status.st_uid == 0)
     return NodeUser();
   NodeUser owner;

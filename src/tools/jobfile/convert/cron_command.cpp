@@ -96,8 +96,7 @@ Result<CronCommand> read_cron_command(std::string_view text) {
 }
 
 std::string name_from_command(std::string command) {
-  std::ranges::replace_if(
-      command, [](char c) { return c == '&' || c == '|' || c == '('; }, ';');
+  std::ranges::replace_if(command, [](char c) { return c == '&' || c == '|' || c == '('; }, ';');
   for (const std::string_view part : split_at(command, ';')) {
     for (const std::string_view word : go::fields(part)) {
       std::string program = Path(word).stem().string();

@@ -13,7 +13,7 @@ namespace {
 
 struct CronField {
   std::string_view name;
-  Values Times::*values;
+  Values Times::* values;
   int lowest;
   int highest;
   int (*find_name)(std::string_view) = nullptr;

@@ -15,7 +15,7 @@ namespace {
 
 struct EventComponent {
   std::string_view name;
-  Values Times::*values;
+  Values Times::* values;
   int lowest;
   int highest;
   bool counts_down = false;
