@@ -142,6 +142,22 @@ class Owed(OwedTest):
         self.backfill("export", 1, "--include-dependents")
         self.assertIn("--value file=VALUE", self.dkron("owed", "mark", "pdf", "--reason", "by hand", status=1))
 
+    def test_a_mark_does_not_count_values_that_a_backfill_of_the_root_has_replaced(self):
+        repaired = self.work.directory / "repaired"
+        command = f"test -e {repaired} || {{ echo file=partial >> $DKRON_OUTPUT; false; }}"
+        export = {"executor_config": {"command": command, "shell": "true"}, "must_succeed": "each"}
+        self.node.set_job("export", **export, **DAILY)
+        self.node.set_job("send", "echo $DKRON_VALUE_file", parent_job="export")
+        self.node.set_job("page", "sleep 600", parent_job="export", on_parent="failure")
+        due = int(time.time()) + 3
+        schedule = time.strftime("%S %M %H * * *", time.gmtime(due))
+        self.node.set_job("export", **export, schedule=schedule, timezone="UTC")
+        eventually(lambda: self.node.executions("page"), "the handler keeps the pipeline run open")
+        repaired.touch()
+        self.dkron("job", "backfill", "export", "--from", stamp(due), "--to", stamp(due), "--wait")
+        self.assertIn("--value file=VALUE",
+                      self.dkron("pipeline", "mark", "export", "--done", "--reason", "backfilled", status=1))
+
     def test_nothing_offers_a_manual_run_in_place_of_an_owed_time(self):
         schedule = soon(3)
         self.work.fail("load")

@@ -237,6 +237,12 @@ class BackfillingEarly : public BackfillingOwed {
     return open_runs("a").at(0).step().has_children() ? kBackfilledSuccess : "success: true";
   }
 
+  void record_recovery() {
+    const std::string now = std::to_string(leader_.clock.wall().unix_seconds() + 1);
+    apply<store::RecordRecoveryCommand>(state::Kind::RecordRecovery,
+                                        "recovery <epoch: 1 at <seconds: " + now + ">>");
+  }
+
   void expect_only_the_step_to_be_left() {
     finish_owed();
     EXPECT_EQ(started(), "afab");
@@ -283,12 +289,55 @@ TEST_F(BackfillingEarly, a_mark_of_the_root_in_the_open_run_passes_on_the_values
 
 TEST_F(BackfillingEarly, the_doubt_from_a_recovery_outlasts_the_pipeline_run) {
   end("a", success());
-  const std::string now = std::to_string(leader_.clock.wall().unix_seconds() + 1);
-  apply<store::RecordRecoveryCommand>(state::Kind::RecordRecovery,
-                                      "recovery <epoch: 1 at <seconds: " + now + ">>");
+  record_recovery();
   ASSERT_EQ(owed(), "10+1 may_have_run");
   end("f");
   EXPECT_EQ(owed(), "10+1 may_have_run");
+}
+
+TEST_F(BackfillingEarly, the_doubt_from_a_recovery_outlasts_a_cancellation) {
+  end("a", success());
+  record_recovery();
+  cancel_run();
+  end("f");
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+}
+
+TEST_F(BackfillingEarly, the_doubt_from_a_recovery_outlasts_a_withdrawn_request) {
+  end("a", success());
+  record_recovery();
+  change_owed("action: FINISH include_may_have_run: true");
+  hold("b");
+  end("f");
+  change_owed("action: CANCEL");
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+}
+
+TEST_F(BackfillingEarly, a_request_with_consent_outlasts_the_pipeline_run) {
+  end("a", success());
+  record_recovery();
+  change_owed("action: FINISH include_may_have_run: true");
+  end("f");
+  pass_second();
+  EXPECT_EQ(started(), "afab");
+}
+
+TEST_F(BackfillingOwed, a_mark_does_not_replace_the_values_that_the_failure_branch_still_needs) {
+  each();
+  step("b", "a");
+  step("f", "a", "on_parent: 'failure'");
+  step("g", "f");
+  pass_until(10);
+  end("a", "values <key: 'FILE' value: 'partial'>");
+  backfill_time(10);
+  end("a", kBackfilledSuccess);
+  const std::string mark = "marked_step: 'a' mark_reason: 'backfilled'";
+  EXPECT_THAT(plan(mark).refusal, testing::HasSubstr("needs the values of the failed run"));
+  end("f");
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "partial"}}));
+  resume_run(mark);
+  EXPECT_EQ(started(), "afagb");
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
 }
 
 TEST_F(BackfillingOwed, the_failure_branch_keeps_its_values_when_a_backfill_of_the_root_succeeds) {

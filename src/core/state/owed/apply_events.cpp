@@ -227,12 +227,10 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
                                             : OwedSource::Regular;
   // A step that was still running when the reports were complete leaves no doubt below it.
   const bool is_unreported = entry->reason() == LedgerRow::RESTORED && entry->run() == 0;
-  // An entry from before the first end of the pipeline run says nothing about that end.
-  const bool has_ended_before = is_correction || run.revision() > 0;
-  DK_TRY(record_undone_run(list, std::move(*entry), source, has_ended_before ? listed.run() : 0));
+  DK_TRY(record_undone_run(list, std::move(*entry), source, listed.run()));
   DK_ASSIGN(const OwedEntry recorded, read_listed_time(list, run));
   if (recorded.has_root_success()) DK_TRY(pass_on_root_values(list, recorded));
-  return is_unreported ? clear_unreported(list) : Result<void>();
+  return is_unreported || recorded.is_stale() ? clear_unreported(list) : Result<void>();
 }
 
 }  // namespace

@@ -99,6 +99,13 @@ Result<void> add_to_latest(OwedList& list, const OwedEntry& entry) {
   return list.put(latest);
 }
 
+// Whether a pipeline run has ended without an attempt at what is left: its step was skipped, or its
+// failure is the one for which the time was listed already.
+bool is_left_untried(const OwedEntry& earlier, const OwedEntry& entry) {
+  if (entry.pipeline_run() == 0 || entry.pipeline_run() != earlier.pipeline_run()) return false;
+  return entry.run() == 0 || (entry.step() == earlier.step() && entry.run() == earlier.run());
+}
+
 // The entry of a time that has been tried again, or whose result has been corrected.
 OwedEntry updated_entry(const std::string& root, const OwedEntry& earlier, OwedEntry entry,
                         OwedSource source) {
@@ -123,6 +130,8 @@ OwedEntry updated_entry(const std::string& root, const OwedEntry& earlier, OwedE
   if (earlier.has_root_success() && entry.run() < earlier.root_success().run())
     *entry.mutable_root_success() = earlier.root_success();
   keep_request(earlier, &entry);
+  // A request that was made despite this doubt stays.
+  if (earlier.is_stale() && is_left_untried(earlier, entry)) entry.set_is_stale(true);
   if (source == OwedSource::Manual) {
     entry.clear_inputs();
     if (earlier.has_inputs()) *entry.mutable_inputs() = earlier.inputs();

@@ -57,11 +57,6 @@ Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, 
   DK_ASSIGN(auto step, pipeline->step(id));
   step.set_marked_by(command.by().empty() ? "unknown" : command.by());
   if (!step.has_finished_at()) *step.mutable_finished_at() = command.now();
-  if (id == kRootStep) {
-    DK_TRY(call_hooks(&Hooks::root_marking, txn.batch(), pipeline->run(), &step));
-    for (const auto& [name, value] : command.request().marked_values())
-      (*step.mutable_values())[name] = value;
-  }
   DK_TRY(pipeline->put(id, step));
   if (id == kRootStep) DK_TRY(claim_time(txn, pipeline->run(), true));
   DK_TRY(show_blocked(txn, pipeline->run(), step.job(), ""));

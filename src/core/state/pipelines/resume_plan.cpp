@@ -1,6 +1,7 @@
 #include "core/state/pipelines/resume_plan.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
@@ -9,9 +10,11 @@
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/start/policy.h"
+#include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "domain/model/values.h"
 #include "lib/base/assert.h"
 
 namespace dkron::state {
@@ -343,10 +346,23 @@ class StepReopener {
     return wait_again(id, &pipeline_);
   }
 
+  // A later success of the root replaces its values, which its failure branch must not get.
+  Result<void> update_root_values(store::PipelineStep* root) {
+    const model::Values before(root->values().begin(), root->values().end());
+    DK_TRY(call_hooks(&Hooks::root_marking, reader_, pipeline_.run(), root));
+    const bool has_unstarted_step =
+        std::ranges::any_of(std::views::iota(kRootStep, graph_.size()),
+                            [this](StepId id) { return pipeline_.phase(id) < StepPhase::Started; });
+    if (has_unstarted_step && before != model::Values(root->values().begin(), root->values().end()))
+      plan_.refusal = "a step that has not started yet needs the values of the failed run";
+    return {};
+  }
+
   Result<void> mark(StepId id) {
     DK_ASSIGN(auto step, pipeline_.step(id));
     DK_ASSIGN(const bool is_running, has_uncounted_run(step));
     if (is_running) plan_.refusal = "the lost run of that step is still in progress";
+    if (id == kRootStep) DK_TRY(update_root_values(&step));
     step.set_outcome(store::RunSummary::SUCCESS);
     step.set_mark_reason(choice_.request.mark_reason());
     step.set_succeeded_runs(step.succeeded_runs() + 1);
@@ -365,7 +381,7 @@ class StepReopener {
     if (!graph_.is_repeating(id) || pipeline_.has(id, StepFlag::Done)) return {};
     DK_ASSIGN(auto step, pipeline_.step(id));
     for (const StepId parent : graph_[id].parents()) {
-      if (marks_[parent].is_affected && std::ranges::count(step.ignored_parents(), parent) == 0)
+      if (marks_[parent].is_affected && !std::ranges::contains(step.ignored_parents(), parent))
         step.add_ignored_parents(parent);
     }
     DK_TRY(pipeline_.put(id, step));

@@ -32,7 +32,7 @@ StepValues scan_settings_for_values(const store::JobDefinition& job) {
   StepValues values;
   for (const auto& [name, pointer] : job.outputs().entries()) values.produced.insert(name);
   for (const auto& [key, setting] : job.executor_config().entries()) {
-    const bool writes_values = setting.find("DKRON_OUTPUT") != std::string::npos;
+    const bool writes_values = setting.contains("DKRON_OUTPUT");
     for (std::string_view rest = setting; !rest.empty();) {
       if (rest.starts_with("\\n")) rest.remove_prefix(2);  // As in printf 'a=1\nb=2'.
       const std::string_view word = rest.substr(0, rest.find_first_not_of(kValueNameCharacters));
@@ -58,6 +58,7 @@ std::vector<bool> find_steps_above(const state::PipelineGraph& graph, state::Ste
 }
 
 // Only the steps below the marked one that have yet to succeed name any values.
+// The marked step's own values are left to the caller.
 Result<std::vector<StepValues>> read_step_values(const PipelineView& view, state::StepId marked) {
   const state::Pipeline& pipeline = view.pipeline();
   std::vector<StepValues> steps(pipeline.graph().size());
@@ -73,7 +74,7 @@ Result<std::vector<StepValues>> read_step_values(const PipelineView& view, state
       if (will_run) steps[id].supplied = steps[id].produced;
       if (id == marked || !is_below[id]) steps[id].named.clear();
     }
-    if (!pipeline.has(id, state::StepFlag::HasValues)) continue;
+    if (id == marked || !pipeline.has(id, state::StepFlag::HasValues)) continue;
     DK_ASSIGN(const auto step, pipeline.step(id));
     for (const auto& [name, value] : step.values()) steps[id].supplied.insert(name);
   }
