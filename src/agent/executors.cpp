@@ -59,8 +59,8 @@ constexpr std::array kBuiltinExecutors = {
 Result<void> check_allowed_executors(const std::vector<std::string>& allowed,
                                      const std::vector<std::string>& plugins) {
   for (const std::string& name : allowed) {
-    if (std::ranges::count(plugins, name) > 0) continue;
-    if (std::ranges::count(kBuiltinExecutors, name, &BuiltinExecutor::name) > 0) continue;
+    if (std::ranges::contains(plugins, name)) continue;
+    if (std::ranges::contains(kBuiltinExecutors, name, &BuiltinExecutor::name)) continue;
     std::string text = "config: executors-allow: unknown executor ";
     text.append(go::quote(name)).append("; use ");
     for (const BuiltinExecutor& builtin : kBuiltinExecutors) text.append(builtin.name).append(", ");

@@ -89,7 +89,7 @@ void check_listener_host(const std::string& setting, const std::string& host,
                          std::vector<std::string>* warnings) {
   const auto ip = config::IpAddress::parse(host);
   if (!ip || is_wildcard_host(host) || host.starts_with("127.")) return;
-  if (std::ranges::count(config::interface_addresses(), *ip, &config::InterfaceAddress::ip) > 0)
+  if (std::ranges::contains(config::interface_addresses(), *ip, &config::InterfaceAddress::ip))
     return;
   warnings->push_back(setting + ": this machine does not have the address " + host +
                       ", so the node cannot start here");

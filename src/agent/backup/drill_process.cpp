@@ -31,7 +31,7 @@ Result<DrillTarget> find_own_timeline(archive::Repository& repository,
   DK_ASSIGN(const auto folder, archive::list_folder(repository, writer.folder));
   using File = archive::BackupFile;
   if (!writers.contains(writer) ||
-      std::ranges::count(folder.files, File::Kind::Base, &File::kind) == 0)
+      !std::ranges::contains(folder.files, File::Kind::Base, &File::kind))
     return fail(ErrorCode::NotFound, location.string() + " has no backup of the current leader");
   return DrillTarget{"--timeline=" + writer.name(), "--", location.string()};
 }

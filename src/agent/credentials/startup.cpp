@@ -121,7 +121,7 @@ Result<config::Loaded> load_with_credentials(const config::Sources& sources,
   DK_ASSIGN(loaded, load(pinned));
   config.retry_join.insert(config.retry_join.end(), config.join.begin(), config.join.end());
   for (const store::ServerAddress& server : state.servers()) {
-    if (std::ranges::count(config.retry_join, server.gossip()) == 0)
+    if (!std::ranges::contains(config.retry_join, server.gossip()))
       config.retry_join.push_back(server.gossip());
   }
   return loaded;

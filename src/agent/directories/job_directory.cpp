@@ -102,7 +102,7 @@ Result<Path> open_job_directory(const config::Config& config) {
 cluster::Findings check_job_defaults(const config::Config& config, const Path& working_directory,
                                      const Path& home) {
   const auto& allowed = config.allowed_executors;
-  const bool allows_shell = !allowed || std::ranges::count(*allowed, "shell") > 0;
+  const bool allows_shell = !allowed || std::ranges::contains(*allowed, "shell");
   if (!config.job_dir.empty() || config.is_witness || !allows_shell) return {};
   for (const auto& [use, directory] :
        {std::pair("start in", working_directory), std::pair("have the home", home)}) {

@@ -93,7 +93,7 @@ void ServerRescue::on_applied(const server::Replica& replica, bool is_restored) 
 
 cluster::Findings ServerRescue::findings() const {
   const auto remains = [this](const Path& file) {
-    return !deleted_ || std::ranges::count(deleted_->value(), file) == 0;
+    return !deleted_ || !std::ranges::contains(deleted_->value(), file);
   };
   const std::string& name = core_.config().node_name;
   cluster::Findings found;

@@ -15,8 +15,8 @@ namespace {
 bool webhook_gets(const config::Notifications& settings, model::News event) {
   notify::Report report;
   report.news = event;
-  return std::ranges::count(notify::route(settings, report), settings.webhook.endpoint,
-                            &notify::Destination::address) > 0;
+  return std::ranges::contains(notify::route(settings, report), settings.webhook.endpoint,
+                               &notify::Destination::address);
 }
 
 bool would_get_outage_twice(const config::Notifications& settings) {

@@ -31,7 +31,7 @@ std::optional<std::uint64_t> read_cgroup_number(const Path& file, std::size_t in
 }
 
 bool lists_controller(std::string_view list, std::string_view controller) {
-  return std::ranges::count(split_at(list, ','), controller) > 0;
+  return std::ranges::contains(split_at(list, ','), controller);
 }
 
 // mountinfo writes blanks and backslashes as a backslash and three octal digits.

@@ -23,7 +23,7 @@ bool is_named_in_peers_file(const config::Config& config) {
   const auto peers =
       read_file(peers_file_of(config), recover::kPeersFileLimitBytes)
           .and_then([](const std::string& text) { return recover::parse_peers(text); });
-  return peers && std::ranges::count(*peers, config.node_name, &raft::Server::node_name) > 0;
+  return peers && std::ranges::contains(*peers, config.node_name, &raft::Server::node_name);
 }
 
 // A damaged identity is reported when the directory is opened.

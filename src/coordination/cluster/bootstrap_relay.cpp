@@ -29,7 +29,7 @@ void BootstrapRelay::check() {
     if (voter.directory_id == 0 || name == identity.node_name || busy_.contains(name)) continue;
     const Peer* peer = services_.peers.find(name);
     const bool is_removed =
-        std::ranges::count(status.configuration, name, &raft::Server::node_name) == 0;
+        !std::ranges::contains(status.configuration, name, &raft::Server::node_name);
     const bool has_it = peer != nullptr && peer->cluster_id == std::to_string(identity.cluster_id);
     if (is_removed || has_it) {
       settle(name);

@@ -12,7 +12,7 @@ LeaveQueue::LeaveQueue(TaskLoop& loop, raft::Node& raft, const PeerTable& peers,
     : raft_(raft), check_({loop, raft, peers, client, own_name}) {}
 
 void LeaveQueue::request(std::string node_name, rpc::OnDone done) {
-  if (std::ranges::count(requests_, node_name, &Request::node_name) > 0) {
+  if (std::ranges::contains(requests_, node_name, &Request::node_name)) {
     return done(fail(ErrorCode::Unavailable,
                      "the leader is still deciding whether " + node_name + " can leave"));
   }
@@ -29,7 +29,7 @@ void LeaveQueue::start_next() {
 
 void LeaveQueue::decide() {
   const std::string name = requests_.front().node_name;
-  if (std::ranges::count(raft_.status().configuration, name, &raft::Server::node_name) == 0)
+  if (!std::ranges::contains(raft_.status().configuration, name, &raft::Server::node_name))
     return finish({});
   // A voter that is waiting to leave keeps voting until its own request is granted.
   check_.check(name, LeaveCheck::Draining::Counted, [this, name](const Result<void>& allowed) {

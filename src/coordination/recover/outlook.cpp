@@ -281,7 +281,7 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
                      " (`dkron owed` then lists these times):\n" +
                      (lines.empty() ? "  none are due\n" : limited_lines(lines, outlook.due_total));
   if (!lines.empty()) text += "  Their child jobs may have run too.\n";
-  if (std::ranges::count(outlook.pending, "queued run", &Outlook::Pending::kind) > 0)
+  if (std::ranges::contains(outlook.pending, "queued run", &Outlook::Pending::kind))
     text += "  The same holds for the queued runs below, if they are for a scheduled time.\n";
   if (outlook.is_paused)
     text += "  The scheduler was paused at the last contact, but may have been resumed since.\n";

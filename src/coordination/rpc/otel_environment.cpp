@@ -31,7 +31,7 @@ const char* check_otel_header(const std::string& given_name, const std::string& 
   const std::string name = ascii_lower(given_name);
   if (name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != name.npos)
     return "its name may contain only letters, digits, '-', '_' and '.'";
-  if (name.starts_with("grpc-") || std::ranges::find(kReserved, name) != kReserved.end())
+  if (name.starts_with("grpc-") || std::ranges::contains(kReserved, name))
     return "gRPC sets this header itself";
   const bool is_printable = std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; });
   return is_printable || name.ends_with("-bin") ? nullptr : "its value must be printable ASCII";
@@ -76,7 +76,7 @@ std::string read_otel_choice(const OtelVariable& variable,
                              std::initializer_list<std::string_view> allowed,
                              std::vector<std::string>* warnings) {
   std::string value = ascii_lower(variable.value);
-  if (value.empty() || std::ranges::find(allowed, value) != allowed.end()) return value;
+  if (value.empty() || std::ranges::contains(allowed, value)) return value;
   std::string choices;
   for (const std::string_view one : allowed)
     choices.append(choices.empty() ? "" : " or ").append(one);

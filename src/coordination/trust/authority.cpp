@@ -54,8 +54,8 @@ cluster::Admission admit_member(const state::Registry& registry, const KeySet& k
 }
 
 bool Authority::is_raft_server(const std::string& name) const {
-  return std::ranges::count(services_.raft.status().configuration, name, &raft::Server::node_name) >
-         0;
+  return std::ranges::contains(services_.raft.status().configuration, name,
+                               &raft::Server::node_name);
 }
 
 Result<JoinToken> Authority::make_token(std::vector<std::string> addresses,

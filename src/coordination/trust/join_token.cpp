@@ -70,7 +70,7 @@ void JoinToken::add_checksums() {
 
 // The mark itself may be mistyped.
 bool JoinToken::has_checksums() const {
-  return secret.find(kChecksumMark) != std::string::npos || ends_with_address_checksum(*this);
+  return secret.contains(kChecksumMark) || ends_with_address_checksum(*this);
 }
 
 bool JoinToken::has_altered_addresses() const {

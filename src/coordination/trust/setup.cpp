@@ -164,8 +164,7 @@ Result<void> adopt(const config::Config& config, Credentials* credentials) {
   lists.set_lineage(set->lineage());
   DK_ASSIGN(*lists.mutable_revocation_lists(),
             read_setting_file("client-crl-file", settings.manual.revoked));
-  if (lists.revocation_lists().find("X509 CRL-----") == std::string::npos ||
-      lists.ByteSizeLong() > 200'000)
+  if (!lists.revocation_lists().contains("X509 CRL-----") || lists.ByteSizeLong() > 200'000)
     return invalid("client-crl-file must be a PEM revocation list of at most 200 KB");
   merge(lists, set);
   return {};
@@ -195,8 +194,7 @@ Result<store::RecoveryKit> parse_kit(std::string saved) {
   if (begin == std::string::npos)
     return invalid("it is not a recovery kit that this release can read");
   text.erase(0, begin + kKitBegin.size());
-  if (text.find(kKitBegin) != std::string::npos)
-    return invalid("it holds more than one recovery kit");
+  if (text.contains(kKitBegin)) return invalid("it holds more than one recovery kit");
   text = text.substr(0, text.find(kKitEnd));
   std::erase_if(text, [](char c) { return c == ' ' || c == '\t'; });
   const std::string decoded = decode_base64(text).value_or("");

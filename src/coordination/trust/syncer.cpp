@@ -103,7 +103,7 @@ bool Syncer::is_search_due(const std::vector<const cluster::Peer*>& servers) con
   if (!view.holds_keys() || system_clock().steady() - searched_at_ < kSearchInterval) return false;
   return std::ranges::any_of(view.state.servers(), [&](const store::ServerAddress& known) {
     return known.key() != view.fingerprint &&
-           std::ranges::count(servers, known.rpc(), &cluster::Peer::rpc_address) == 0;
+           !std::ranges::contains(servers, known.rpc(), &cluster::Peer::rpc_address);
   });
 }
 
@@ -205,7 +205,7 @@ void Syncer::run(Round* round) const {
   };
   std::vector<std::string> known;
   for (const store::ServerAddress& server : view.state.servers()) {
-    if (std::ranges::count(round->live, server.rpc()) == 0) known.push_back(server.rpc());
+    if (!std::ranges::contains(round->live, server.rpc())) known.push_back(server.rpc());
   }
   if (round->searches) round->due.insert(round->due.end(), known.begin(), known.end());
   if (view.holds_keys()) call(round->due);

@@ -97,7 +97,7 @@ Result<net::FetchResult> S3Client::send(const S3Request& request) {
 
 Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
   // Amazon's certificate does not cover a bucket name with dots as a part of the host name.
-  const bool is_in_host = endpoint_.empty() && bucket_.find('.') == std::string::npos;
+  const bool is_in_host = endpoint_.empty() && !bucket_.contains('.');
   const auto api = cloud::split_api_url(
       endpoint_.empty() ? cloud::aws_service_url(is_in_host ? bucket_ + ".s3" : "s3", region_)
                         : endpoint_);

@@ -37,7 +37,7 @@ class Selector {
   Result<Selection> run(const Path& snapshot, const Path& current,
                         const std::vector<std::string>& names) {
     for (const std::string& name : names) {
-      const bool is_job = name.find('/') == std::string::npos;
+      const bool is_job = !name.contains('/');
       DK_ASSIGN(auto key, state::restorable_key(is_job ? "jobs/" + name : name));
       named_.insert(std::move(key));
     }

@@ -74,9 +74,8 @@ std::optional<Strength> find_use(const Config& config, std::string_view name) {
 
 void add_variable_needs(const model::Job& job, const Config& config, const RunTraits& run,
                         Needs* needs) {
-  if (std::ranges::none_of(config, [](const auto& setting) {
-        return setting.second.find("DKRON_") != std::string::npos;
-      }))
+  if (std::ranges::none_of(config,
+                           [](const auto& setting) { return setting.second.contains("DKRON_"); }))
     return;
   const bool has_children = run.has_children || !job.dependent_jobs.empty();
   for (const Variable& variable : kVariables) {

@@ -38,7 +38,7 @@ Result<std::optional<Duration>> estimate_run_length(const store::Reader& reader,
   DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
   // A run that hung, or the wait for a paused pool, would leave no gap long enough.
   const bool has_success =
-      std::ranges::count(runs, store::RunSummary::SUCCESS, &state::RunRecord::outcome) > 0;
+      std::ranges::contains(runs, store::RunSummary::SUCCESS, &state::RunRecord::outcome);
   std::optional<Duration> longest;
   std::size_t counted = 0;
   for (auto run = runs.rbegin(); run != runs.rend() && counted < kRunsForEstimate; ++run) {

@@ -119,7 +119,7 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
     const std::string key =
         store::keys::follow_up(trigger->follow_up.uid(), trigger->follow_up.group());
     DK_ASSIGN(const auto stored, state::read_message<store::FollowUp>(reader, key));
-    trigger->is_gone = std::ranges::count(stored.children(), name) == 0;
+    trigger->is_gone = !std::ranges::contains(stored.children(), name);
     trigger->kind = asked.request.kind;
     trigger->is_behind_earlier_run = asked.request.is_behind_earlier_run;
     trigger->due_at = find_due_time(asked);

@@ -104,7 +104,7 @@ Result<Destination> Destination::parse(store::Destination row) {
 }
 
 bool Destination::covers(const JobAudience& job) const {
-  return job.name.empty() || std::ranges::count(job.named, name()) > 0 ||
+  return job.name.empty() || std::ranges::contains(job.named, name()) ||
          (!job.is_quiet && jobs_.matches(job.name));
 }
 

@@ -23,7 +23,7 @@ Result<auth::Glob> parse_job_pattern(const std::string& pattern) {
     return invalid("the pattern " + go::quote(pattern) +
                    " matches no job; names have no slashes, spaces or capital letters");
   }
-  if (pattern.find(',') != std::string::npos && pattern.find('{') == std::string::npos)
+  if (pattern.contains(',') && !pattern.contains('{'))
     return invalid("the pattern " + go::quote(pattern) +
                    " has a comma; give each pattern by itself");
   auto glob = auth::Glob::parse(pattern);

@@ -71,7 +71,7 @@ bool is_about(const store::AuditRecord& record, const std::string& name) {
   if (record.target() == name) return true;
   const std::size_t colon = record.detail().find(": ");
   if (colon == std::string::npos || record.outcome() == store::AuditRecord::DENIED) return false;
-  return std::ranges::count(split_trimmed(record.detail().substr(colon + 1), ','), name) > 0;
+  return std::ranges::contains(split_trimmed(record.detail().substr(colon + 1), ','), name);
 }
 
 void fill_record(const AuditEvent& event, store::AuditRecord* record) {

@@ -17,7 +17,7 @@ void Authenticator::authenticate(const Credentials& credentials, std::string_vie
     return done(check_password(credentials.secret, address));
   if (!is_acl_enabled())
     return done(unauthenticated("this server requires a user name and password, not a token"));
-  if (credentials.secret.find('.') != std::string::npos)
+  if (credentials.secret.contains('.'))
     return check_jwt(credentials.secret, std::string(address), std::move(done));
   check_token(credentials.secret, std::string(address), true, std::move(done));
 }

@@ -22,11 +22,11 @@ std::string one_of(const std::vector<Glob>& globs) {
 
 // A wildcard must not reach into the group, or `billing*` would allow `billing:root`.
 bool allows_user(const std::vector<Glob>& users, std::string_view su) {
-  if (su.find('\0') != std::string_view::npos) return false;
+  if (su.contains('\0')) return false;
   const std::size_t colon = su.find(':');
   if (colon == std::string_view::npos) return matches_any(users, su);
   const auto names_both = [su](const Glob& glob) {
-    return glob.text().find(':') != std::string::npos && glob.matches(su);
+    return glob.text().contains(':') && glob.matches(su);
   };
   return std::ranges::any_of(users, names_both) ||
          (matches_any(users, su.substr(0, colon)) && matches_any(users, su.substr(colon + 1)));

@@ -163,7 +163,7 @@ bool matches_from(std::size_t start, std::string_view pattern, std::string_view 
 Result<Glob> Glob::parse(std::string_view pattern) {
   if (pattern.empty()) return invalid("it is empty");
   if (pattern.size() > kLimitBytes) return invalid("it is longer than 512 bytes");
-  if (pattern.find("{{") != std::string_view::npos) return invalid("templates are not supported");
+  if (pattern.contains("{{")) return invalid("templates are not supported");
   if (pattern.find_first_of("[]\\") != std::string_view::npos)
     return invalid("character classes and escapes are not supported; use ? or {a,b}");
   Glob glob;

@@ -62,7 +62,7 @@ Result<Credentials> parse_authorization(std::string_view header) {
   if (value.empty()) return malformed("has no credentials after its scheme");
   if (scheme == "bearer") return Credentials{Credentials::Kind::Bearer, std::string(value)};
   auto decoded = decode_base64(value);
-  if (!decoded || decoded->find(':') == std::string::npos)
+  if (!decoded || !decoded->contains(':'))
     return malformed("must have user:password in Base64 after Basic");
   return Credentials{Credentials::Kind::Basic, std::move(*decoded)};
 }

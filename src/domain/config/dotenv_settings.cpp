@@ -72,7 +72,7 @@ bool read_dotenv_setting(const codec::WrittenLine& line, codec::Node* entry,
     entry->key.erase(0, kVariablePrefix.size());
     std::ranges::replace(entry->key, '_', '-');
   }
-  if (entry->key != "tags" && std::ranges::count(agent_options(), entry->key, &Option::name) == 0)
+  if (entry->key != "tags" && !std::ranges::contains(agent_options(), entry->key, &Option::name))
     return true;
   // Release 0.1.0 ignored the other lines, so their leading blanks never counted.
   const bool was_read = ascii_lower(line.name) == entry->key;

@@ -18,7 +18,7 @@ constexpr std::size_t kUnknownKeysReported = 100;
 constexpr std::size_t kReportedKeyBytes = 100;
 
 bool is_setting(std::string_view name) {
-  return name == "tags" || std::ranges::count(agent_options(), name, &Option::name) > 0;
+  return name == "tags" || std::ranges::contains(agent_options(), name, &Option::name);
 }
 
 bool is_group_of_settings(const std::string& key) {
@@ -135,10 +135,8 @@ void warn_of_literal_values(const Settings& settings, std::vector<std::string>* 
       warnings->push_back(
           fmt::format("'{}' starts or ends with a blank: {}", name, go::quote(value)));
     // The reader of a dotenv file has already reported its variables.
-    const auto reports_it =
-        [text = fmt::format("'{}' is taken literally", name)](const auto& warning) {
-          return warning.find(text) != std::string::npos;
-        };
+    const auto reports_it = [text = fmt::format("'{}' is taken literally", name)](
+                                const auto& warning) { return warning.contains(text); };
     if ((value.starts_with("~/") || value.starts_with("$HOME") || value.find("${") != value.npos) &&
         std::ranges::none_of(*warnings, reports_it)) {
       warnings->push_back(

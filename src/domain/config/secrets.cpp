@@ -82,8 +82,8 @@ bool is_public_value(std::string_view setting, std::string_view value) {
   const Option* option = find_agent_option(setting);
   if (option == nullptr) return false;
   if (option->type != Type::String && option->type != Type::Strings) return true;
-  if (std::ranges::count(kAddressSettings, setting) > 0) return is_plain_address(value);
-  return std::ranges::count(kPublicTextSettings, setting) > 0;
+  if (std::ranges::contains(kAddressSettings, setting)) return is_plain_address(value);
+  return std::ranges::contains(kPublicTextSettings, setting);
 }
 
 }  // namespace

@@ -20,13 +20,13 @@ std::optional<std::string_view> cut_url_tail(std::string_view* text, char separa
 }
 
 bool decode_url_part(std::string_view raw, std::string* decoded) {
-  return net::decode_segment(raw, decoded) && decoded->find('\0') == std::string::npos;
+  return net::decode_segment(raw, decoded) && !decoded->contains('\0');
 }
 
 }  // namespace
 
 std::string BrokerUrl::address() const {
-  const bool is_ipv6 = host.find(':') != std::string::npos;
+  const bool is_ipv6 = host.contains(':');
   return (is_ipv6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 

@@ -68,7 +68,7 @@ Result<RemoteRules> read_remote_rules(const Config& config) {
 Config keep_settings(const Config& config, std::initializer_list<std::string_view> keys) {
   Config kept;
   for (const auto& [key, value] : config) {
-    if (key == "timeout" || key == "success_codes" || std::ranges::count(keys, key) > 0)
+    if (key == "timeout" || key == "success_codes" || std::ranges::contains(keys, key))
       kept.emplace(key, value);
   }
   return kept;
@@ -103,8 +103,7 @@ Result<std::vector<std::string>> read_pairs(const Config& config, std::string_vi
   auto pairs = parse_env(find_value(config, key));
   const auto is_pair = [](std::string& entry) {
     entry.erase(0, entry.find_first_not_of(' '));
-    return entry.find('=') != std::string::npos && entry[0] != '=' &&
-           entry.find('\0') == std::string::npos;
+    return entry.contains('=') && entry[0] != '=' && !entry.contains('\0');
   };
   if (!pairs || !std::ranges::all_of(*pairs, is_pair))
     return invalid(fmt::format("{}: use A=1,B=2 or a JSON object of strings", key));
@@ -156,7 +155,7 @@ std::vector<std::string> find_secrets(const std::vector<std::string>& environmen
   std::vector<std::string> values;
   for (const std::string_view entry : environment) {
     const std::size_t end = entry.find('=');
-    if (end != std::string_view::npos && std::ranges::count(names, entry.substr(0, end)) > 0)
+    if (end != std::string_view::npos && std::ranges::contains(names, entry.substr(0, end)))
       values.emplace_back(entry.substr(end + 1));
   }
   return values;

@@ -19,7 +19,7 @@ std::vector<std::string> paths_in_setting(const Setting& setting, const Config& 
   if (setting.files == Setting::Files::Mounts) {
     for (const std::string& mount : read_list(config, setting.name).value_or(paths)) {
       // Any other source is the name of a volume.
-      if (mount.starts_with('/') && mount.find(':') != std::string::npos)
+      if (mount.starts_with('/') && mount.contains(':'))
         paths.push_back(mount.substr(0, mount.find(':')));
     }
   }

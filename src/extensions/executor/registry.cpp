@@ -42,7 +42,7 @@ std::vector<const Descriptor*> Registry::descriptors() const {
 }
 
 bool Registry::is_allowed(std::string_view name) const {
-  return !allowed_ || std::ranges::count(*allowed_, name) > 0;
+  return !allowed_ || std::ranges::contains(*allowed_, name);
 }
 
 Executor* Registry::get(std::string_view name) {

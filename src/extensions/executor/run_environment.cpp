@@ -100,10 +100,9 @@ std::vector<std::string> merge_environment(std::vector<std::string> entries) {
 
 Result<void> check_environment_inputs(const model::RunInputs& inputs) {
   for (const auto& [name, value] : inputs.env) {
-    if (value.find('\0') != std::string::npos)
+    if (value.contains('\0'))
       return invalid("env: the value of " + go::quote(name) + " contains a NUL character");
-    const bool is_name = !name.empty() && name.find('=') == std::string::npos &&
-                         name.find('\0') == std::string::npos;
+    const bool is_name = !name.empty() && !name.contains('=') && !name.contains('\0');
     if (!is_name || name.starts_with("DKRON_"))
       return invalid("env: invalid or reserved variable name " + go::quote(name));
   }

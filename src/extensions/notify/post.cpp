@@ -104,7 +104,7 @@ std::string shown_body(const HttpCall& call, const net::FetchResult& response) {
 
 bool shows_revocation(const HttpCall& call, const net::FetchResult& response) {
   if (response.status != kBadRequest)
-    return std::ranges::count(kRevokedStatuses, response.status) > 0;
+    return std::ranges::contains(kRevokedStatuses, response.status);
   const std::string body = ascii_lower(response.body);
   return std::ranges::any_of(call.revocation_texts, [&body](std::string_view text) {
     return body.find(text) != body.npos;

@@ -29,7 +29,7 @@ void add_finding_destinations(const config::Notifications& settings,
       one.kind = config::is_http_url(entry) ? Destination::Kind::Url : Destination::Kind::Email;
       one.address = entry;
     }
-    if (std::ranges::count(*all, one.address, &Destination::address) == 0)
+    if (!std::ranges::contains(*all, one.address, &Destination::address))
       all->push_back(std::move(one));
   }
 }

@@ -47,7 +47,7 @@ Result<Instant> check_validity(const boost::json::object& claims, Instant now) {
 
 Result<void> check_audience(const boost::json::value& claims, const config::Issuer& issuer) {
   const std::vector<std::string> audiences = claim_strings(claims, "aud");
-  if (std::ranges::count(audiences, issuer.audience) == 0)
+  if (!std::ranges::contains(audiences, issuer.audience))
     return refuse_jwt("its audience (aud) does not include " + quote_briefly(issuer.audience));
   const bool needs_party = audiences.size() > 1 || claims.get_object().contains("azp");
   if (issuer.is_audience_client && needs_party &&

@@ -43,7 +43,7 @@ void CodeFlow::start(const std::string& challenge, const std::string& state,
   get_endpoints([this, challenge, state, done = std::move(done)](const auto& metadata) {
     if (!metadata) return done(fail(metadata.error()));
     const std::string& url = (*metadata)->authorization_url;
-    done(url + (url.find('?') == std::string::npos ? "?" : "&") +
+    done(url + (!url.contains('?') ? "?" : "&") +
          encode_form({{"response_type", "code"},
                       {"client_id", settings_.oidc.audience},
                       {"redirect_uri", settings_.redirect_url},

@@ -32,7 +32,7 @@ bool supports_only_secret_in_body(const boost::json::object& document) {
   const boost::json::value* listed = document.if_contains("token_endpoint_auth_methods_supported");
   if (listed == nullptr || !listed->is_array()) return false;
   const auto has = [listed](const char* method) {
-    return std::ranges::count(listed->get_array(), boost::json::value(method)) > 0;
+    return std::ranges::contains(listed->get_array(), boost::json::value(method));
   };
   return has("client_secret_post") && !has("client_secret_basic");
 }

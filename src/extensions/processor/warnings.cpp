@@ -61,7 +61,7 @@ std::vector<std::string> Processors::warnings(const std::string& name,
   known.insert(known.end(), {"forward", "only", "order"});
   for (const auto& [key, value] : settings) {
     if (all.size() > kWarningsLimit) break;
-    if (!found->second->accepts_any_setting() && std::ranges::find(known, key) == known.end())
+    if (!found->second->accepts_any_setting() && !std::ranges::contains(known, key))
       all.push_back("unknown setting " + go::quote(key) + " is ignored" + suggestion(key, known));
   }
   for (std::string& own : found->second->warnings(settings)) all.push_back(std::move(own));

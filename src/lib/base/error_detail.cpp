@@ -51,7 +51,7 @@ std::string_view to_string(ErrorDetail detail) {
 ErrorDetail read_error_detail(std::string_view name, std::string_view message) {
   const auto* row = std::ranges::find_if(kDetailRows, [name, message](const DetailRow& one) {
     if (!name.empty()) return one.name == name;
-    return !one.old_text.empty() && message.find(one.old_text) != std::string_view::npos;
+    return !one.old_text.empty() && message.contains(one.old_text);
   });
   return row == kDetailRows.end() ? ErrorDetail::None : row->detail;
 }

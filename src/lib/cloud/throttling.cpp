@@ -38,7 +38,7 @@ Duration Backoff::next() {
 bool is_throttling(int status, std::string_view error_text) {
   const std::string text = ascii_lower(error_text);
   return status == 429 || std::ranges::any_of(kThrottlingTexts, [&text](std::string_view part) {
-           return text.find(part) != std::string::npos;
+           return text.contains(part);
          });
 }
 

@@ -107,8 +107,7 @@ ValueKind JsonValue::kind() const {
 std::string JsonValue::text() const {
   if (is(ValueKind::Null)) return {};
   if (!is(ValueKind::String)) return std::string(raw_);
-  if (raw_.find('\\') == std::string_view::npos)
-    return std::string(raw_.substr(1, raw_.size() - 2));
+  if (!raw_.contains('\\')) return std::string(raw_.substr(1, raw_.size() - 2));
   std::string repaired(raw_);
   for (std::size_t at = find_lone_surrogate(repaired); at != std::string::npos;
        at = find_lone_surrogate(repaired, at + kEscapeSize)) {

@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kShellSpecials = " !\"$&'()*;<>?[\\]^`{|}";
 
 bool is_among(char32_t rune, std::string_view characters) {
-  return rune < 0x80 && characters.find(static_cast<char>(rune)) != std::string_view::npos;
+  return rune < 0x80 && characters.contains(static_cast<char>(rune));
 }
 
 // The letter after the backslash, as in \n, or 0 if the character is not among `controls`.
@@ -62,7 +62,7 @@ std::string as_json(std::string_view text, const JsonStyle& style) {
 std::string with_backslashes(std::string_view text, std::string_view specials) {
   std::string form;
   for (const char c : text) {
-    if (specials.find(c) != std::string_view::npos) form += '\\';
+    if (specials.contains(c)) form += '\\';
     form += c;
   }
   return form;

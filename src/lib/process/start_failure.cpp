@@ -35,7 +35,7 @@ bool may_execute(const Prepared& prepared, const Path& path, const struct stat& 
   if (who.uid == 0) return S_ISDIR(status.st_mode) || (status.st_mode & 0111U) != 0;
   if (who.uid == status.st_uid) return (status.st_mode & S_IXUSR) != 0;
   const bool is_in_group =
-      who.gid == status.st_gid || std::ranges::count(who.groups, status.st_gid) > 0;
+      who.gid == status.st_gid || std::ranges::contains(who.groups, status.st_gid);
   return (status.st_mode & (is_in_group ? S_IXGRP : S_IXOTH)) != 0;
 }
 

@@ -103,7 +103,7 @@ Result<void> BrowserPolicy::check(const net::Request& request, bool is_page) con
 
 std::string BrowserPolicy::cors_origin(const net::Request& request) const {
   const std::string origin = lower_header(request, "Origin");
-  return std::ranges::count(allowed_origins, origin) > 0 ? origin : "*";
+  return std::ranges::contains(allowed_origins, origin) ? origin : "*";
 }
 
 }  // namespace dkron::api

@@ -42,7 +42,7 @@ bool is_dry_run_name(std::string_view name) {
 bool declines_dry_run(std::string_view value) {
   constexpr std::array<std::string_view, 9> kWords{"false", "f",   "0",    "0.0", "no",
                                                    "n",     "off", "none", "null"};
-  return std::ranges::count(kWords, ascii_lower(value)) > 0;
+  return std::ranges::contains(kWords, ascii_lower(value));
 }
 
 // It reads the target as it was sent, because the server drops malformed parameters.

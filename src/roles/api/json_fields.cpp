@@ -21,7 +21,7 @@ Result<JsonFields> read_json_fields(std::string_view body,
     return invalid("the body must be one JSON object");
   for (const auto [key, value] : **object) {
     const std::string name = ascii_lower(key.text());
-    if (std::ranges::find(known, name) == known.end()) {
+    if (!std::ranges::contains(known, name)) {
       const std::string list = joined(known);
       return invalid("unknown field " + go::quote(key.text().substr(0, kQuotedNameLimitBytes)) +
                      "; the fields are " + list);

@@ -39,8 +39,8 @@ Result<UnreadBody> check_unread_text(const BodyRule& rule, std::string_view body
   std::string text = ascii_lower(body.substr(0, kUnreadTextLimitBytes));
   std::ranges::replace_if(text, [](char c) { return (c < 'a' || c > 'z') && c != '_'; }, ' ');
   for (const std::string_view word : go::fields(text)) {
-    if (word == "dry_run" || std::ranges::count(rule.switches, word) > 0 ||
-        std::ranges::count(rule.refused, word) > 0) {
+    if (word == "dry_run" || std::ranges::contains(rule.switches, word) ||
+        std::ranges::contains(rule.refused, word)) {
       return invalid("the body mentions " + go::quote(word) +
                      ", but is not a JSON object of up to 128 fields, so nothing was done");
     }
@@ -78,7 +78,7 @@ Result<void> check_may_ignore(const BodyRule& rule, const UnreadField& field,
   // No handler reads this body, so a word that check_dry_run() takes for data can only be a typo.
   const bool is_typo = field.name != "dry_run" && resembles_field(field.name, "dry_run") &&
                        go::parse_bool(value).value_or(true);
-  const bool is_refused = std::ranges::count(rule.refused, field.name) > 0 && value != rule.target;
+  const bool is_refused = std::ranges::contains(rule.refused, field.name) && value != rule.target;
   if (!is_typo && !is_refused) return {};
   return invalid("this request does not take " + go::quote(field.name) +
                  " in its body, so nothing was done. Its only options are its query parameters");
@@ -105,7 +105,7 @@ Result<UnreadBody> check_unread_body(const BodyRule& rule, const net::Request& r
     return field.name == "schedule" || field.name == "executor_config";
   };
   const auto is_request = [&rule](const UnreadField& field) {
-    return field.name != "disabled" && std::ranges::count(rule.switches, field.name) > 0;
+    return field.name != "disabled" && std::ranges::contains(rule.switches, field.name);
   };
   if (std::ranges::any_of(fields, is_of_job) && std::ranges::none_of(fields, is_request))
     return UnreadBody{.warnings = {kIgnoredBodyText}};
@@ -114,7 +114,7 @@ Result<UnreadBody> check_unread_body(const BodyRule& rule, const net::Request& r
   std::vector<std::string> ignored;
   for (const UnreadField& field : fields) {
     if (field.value.is(codec::ValueKind::Null)) continue;
-    if (std::ranges::count(rule.switches, field.name) > 0) {
+    if (std::ranges::contains(rule.switches, field.name)) {
       DK_TRY(take_body_switch(field, request, &body));
     } else {
       DK_TRY(check_may_ignore(rule, field, request));

@@ -43,7 +43,7 @@ Result<model::Values> read_run_values(const Collection& run, const Disk& disk) {
     // The output is masked already, but decoding JSON can reveal a secret.
     const std::vector<std::string> patterns = process::mask_patterns(run.secrets);
     for (const auto& [name, value] : *selected) {
-      if (run.has_lost_secrets && output.text.find(value) == std::string::npos)
+      if (run.has_lost_secrets && !output.text.contains(value))
         return invalid(
             "outputs: " + name +
             " has JSON escapes, and cannot be checked for secrets because the node restarted");

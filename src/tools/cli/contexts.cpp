@@ -43,7 +43,7 @@ std::unexpected<Error> no_such_context(const std::string& name) {
 bool ClusterContext::covers(const std::string& others) const {
   const auto own = split_api_addresses(addresses);
   return std::ranges::all_of(split_api_addresses(others), [&own](const std::string& url) {
-    return std::ranges::count(own, url) > 0;
+    return std::ranges::contains(own, url);
   });
 }
 

@@ -50,7 +50,7 @@ bool can_be_plain(std::string_view line) {
     return !go::is_digit(line.back()) && line.find_first_not_of("0123456789dhms") == line.npos;
   const char first = ascii_lower(line.front());
   return ((first >= 'a' && first <= 'z') || first == '/') && line.find(": ") == line.npos &&
-         line.find(" #") == line.npos && std::ranges::count(kWords, ascii_lower(line)) == 0;
+         line.find(" #") == line.npos && !std::ranges::contains(kWords, ascii_lower(line));
 }
 
 std::string yaml_line(std::string_view text) {

@@ -47,7 +47,7 @@ void add_schedule_differences(const model::Job& job, Instant now, std::vector<st
     notes->push_back("Dkron 4 ignores the time zone for " + job.schedule + "; here it runs in " +
                      job.timezone + ", which can be another hour. Clear timezone to keep the hour");
   }
-  if (job.schedule.find("~/") != std::string::npos) {
+  if (job.schedule.contains("~/")) {
     notes->emplace_back(
         "~/N starts below N here, so the job can run more often; write the number to keep it");
   }
@@ -107,8 +107,7 @@ std::string with_advice(const std::string& error) {
       {"job timeout value", "set executor_config.timeout to a positive duration, or remove it"},
       {"unknown time zone", "install the zone on these servers, or name another one"}};
   for (const auto& [cause, advice] : kAdvice) {
-    if (error.find(cause) != std::string::npos)
-      return error + " (hint: " + std::string(advice) + ")";
+    if (error.contains(cause)) return error + " (hint: " + std::string(advice) + ")";
   }
   return error;
 }

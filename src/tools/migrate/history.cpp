@@ -12,7 +12,7 @@ bool has_results(const model::Job& job) {
 }
 
 bool has_history(const model::Job& job) {
-  const bool has_phase = !job.next.is_zero() && job.schedule.find("@every") != std::string::npos;
+  const bool has_phase = !job.next.is_zero() && job.schedule.contains("@every");
   return has_results(job) || !job.status.empty() || has_phase;
 }
 

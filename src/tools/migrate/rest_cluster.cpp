@@ -149,8 +149,7 @@ Result<void> RestCluster::save_job(const model::Job& job) {
   const auto post = [this](const model::Job& one) -> Result<void> {
     const auto saved = call("POST", "/v1/jobs", definition_json(one));
     if (saved) return {};
-    const bool lacks_parent =
-        saved.error().message.find("parent job not found") != std::string::npos;
+    const bool lacks_parent = saved.error().message.contains("parent job not found");
     return fail(lacks_parent ? ErrorCode::NotFound : saved.error().code, saved.error().message,
                 saved.error().detail);
   };

@@ -31,7 +31,7 @@ bool may_name_job(const std::string& text) {
 void remove_stray_values(SourceJob* source) {
   model::Job& job = source->job;
   std::string text = model::to_json(job);
-  if (text.find('|') == std::string::npos) return;
+  if (!text.contains('|')) return;
   text.erase(0, text.find('|'));
   const auto is_stray = [&text](char tag, const std::string& value) {
     const std::string field = std::string{tag, static_cast<char>(value.size())} + value;

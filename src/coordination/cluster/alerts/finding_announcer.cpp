@@ -93,7 +93,7 @@ void FindingAnnouncer::on_recorded(const store::AnnounceFindingsCommand& command
 
 void FindingAnnouncer::follow_leader(const View& view, Duration elapsed) {
   const bool is_outage =
-      std::ranges::count(view.findings, Severity::Critical, &Finding::severity) > 0;
+      std::ranges::contains(view.findings, Severity::Critical, &Finding::severity);
   const std::string leader = is_outage ? std::string() : view.leader;
   has_seen_leader_ = has_seen_leader_ || !leader.empty();
   leader_for_ += elapsed;

@@ -62,7 +62,7 @@ bool has_worsened(const store::AnnouncedFinding& sent, const Finding& finding, D
   const std::string& last_code = sent.latest_code().empty() ? sent.code() : sent.latest_code();
   if (finding.is("quorum_lost") && last_code != finding.code) return age >= minutes(2);
   const bool has_new_job = std::ranges::any_of(finding.jobs, [&sent](const std::string& job) {
-    return std::ranges::count(sent.job_hashes(), checksum64(job)) == 0;
+    return !std::ranges::contains(sent.job_hashes(), checksum64(job));
   });
   if (has_new_job) return age >= kFindingRepeatInterval;
   return finding.jobs.size() >= kManyExamples && age >= hours(1) &&

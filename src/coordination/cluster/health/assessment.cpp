@@ -157,7 +157,7 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
   }
   health.findings = condense(std::move(findings));
   health.sites = assess_sites(health.servers);
-  if (std::ranges::count(health.findings, Severity::Critical, &Finding::severity) > 0) {
+  if (std::ranges::contains(health.findings, Severity::Critical, &Finding::severity)) {
     for (SiteHealth& site : health.sites) site.can_be_lost = false;
   }
   if (health.leader.empty()) return health;

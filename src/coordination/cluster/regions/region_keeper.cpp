@@ -34,7 +34,7 @@ bool have_same_servers(const store::Regions& a, const store::Regions& b) {
 
 std::string why_not_standby(const Peer& server, const store::Regions& regions,
                             state::ClusterVersion version) {
-  if (!server.is_passive && std::ranges::count(regions.former(), server.region) == 0)
+  if (!server.is_passive && !std::ranges::contains(regions.former(), server.region))
     return "it lacks the setting federation-mode: passive";
   if (std::min(version, server.max_version) < kRegionsVersion)
     return "standbys require cluster version 9; upgrade all servers";

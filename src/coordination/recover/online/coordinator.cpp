@@ -121,7 +121,7 @@ void Coordinator::check_lost(const Survey& survey, const OnlinePlan& made, const
   std::vector<std::string> names;
   for (const raft::Server& server : made.plan.lost) {
     // One that responded has been emptied, so its data is lost although it is alive.
-    if (std::ranges::count(survey.reachable, server.node_name, &rpc::Standing::node_name) == 0)
+    if (!std::ranges::contains(survey.reachable, server.node_name, &rpc::Standing::node_name))
       names.push_back(server.node_name);
   }
   for (const std::string& name : survey.silent) std::erase(names, name);

@@ -154,7 +154,7 @@ std::vector<std::string> EpochGuard::addresses_to_probe() const {
       addresses.push_back(server.address);
   }
   for (const raft::Server& server : excluded_) {
-    if (std::ranges::find(own.servers, server.address, &raft::Server::address) == own.servers.end())
+    if (!std::ranges::contains(own.servers, server.address, &raft::Server::address))
       addresses.push_back(server.address);
   }
   if (own.recovery_epoch == 0) return addresses;
@@ -193,8 +193,7 @@ std::vector<store::FencedServer> EpochGuard::recorded_servers() const {
 std::vector<store::FencedServer> EpochGuard::fenced_servers() const {
   std::vector<store::FencedServer> servers = recorded_servers();
   for (const auto& [address, unrecorded] : unrecorded_) {
-    const bool is_recorded =
-        std::ranges::count(servers, address, &store::FencedServer::address) > 0;
+    const bool is_recorded = std::ranges::contains(servers, address, &store::FencedServer::address);
     if (!is_recorded && services_.clock.steady() - unrecorded.seen_at < kUnrecordedMemory)
       servers.push_back(unrecorded.server);
   }
@@ -227,8 +226,8 @@ void EpochGuard::forget_if_replaced(const std::string& address,
   if (own.leader_address != own.address) return;
   for (const store::FencedServer& server : recorded_servers()) {
     if (server.address() != address) continue;
-    const bool is_member = std::ranges::find(own.servers, server.name(),
-                                             &raft::Server::node_name) != own.servers.end();
+    const bool is_member =
+        std::ranges::contains(own.servers, server.name(), &raft::Server::node_name);
     if (response || is_member) submit(server, true);
   }
 }

@@ -25,8 +25,8 @@ std::string explain_closed_connection(const Client::Options::Tls& tls) {
 std::string explain_connection_failure(const std::string& message,
                                        const Client::Options::Tls& tls) {
   const auto mentions = [&message](std::initializer_list<std::string_view> signs) {
-    return std::ranges::any_of(
-        signs, [&](std::string_view sign) { return message.find(sign) != std::string::npos; });
+    return std::ranges::any_of(signs,
+                               [&](std::string_view sign) { return message.contains(sign); });
   };
   if (const auto start = message.find("certificate rejected: "); start != std::string::npos)
     return message.substr(start);

@@ -78,7 +78,7 @@ Result<Continuation> follow_timeline(Repository& repository, const Timeline& tim
 Result<Continuation> read_continuation(Repository& repository, const TimelineId& id,
                                        const LogPosition& from) {
   DK_ASSIGN(const auto folders, list_folders(repository));
-  if (std::ranges::count(folders, id) == 0)
+  if (!std::ranges::contains(folders, id))
     return fail(ErrorCode::NotFound, repository.path_of(id.name()) + " does not exist");
   DK_ASSIGN(const auto timelines, find_later_timelines(repository, id, from.index));
   Continuation chosen;

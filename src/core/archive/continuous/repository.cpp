@@ -38,7 +38,7 @@ Result<config::S3Location> Repository::connect(const std::string& name) {
 }
 
 Result<void> Repository::with_name(const std::string& name, const Result<void>& result) const {
-  if (result || result.error().message.find(name) != std::string::npos) return result;
+  if (result || result.error().message.contains(name)) return result;
   return fail(result.error().code, path_of(name) + ": " + result.error().message);
 }
 

@@ -139,9 +139,8 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
     DK_ASSIGN(step->launched_job, state::find_job(reader, step->uid));
   }
   const std::string& name = entry->step().empty() ? job.state.name() : entry->step();
-  const bool repeats =
-      plan.action == Action::Launch ||
-      (plan.action == Action::Resume && std::ranges::count(plan.resumed, name) > 0);
+  const bool repeats = plan.action == Action::Launch ||
+                       (plan.action == Action::Resume && std::ranges::contains(plan.resumed, name));
   if (repeats && !is_spent && entry->attempt().lost()) {
     step->lost_node = entry->attempt().node();
     DK_ASSIGN(step->lost_job, state::find_job(reader, name));

@@ -235,7 +235,7 @@ Result<void> carry_over_access(Txn& txn, std::uint32_t generation) {
 
   store::AclState state = archived.value_or(store::AclState());
   const auto& known = (*current)->cluster_ids();
-  if (state.cluster_ids().empty() || std::ranges::count(known, *state.cluster_ids().rbegin()) > 0) {
+  if (state.cluster_ids().empty() || std::ranges::contains(known, *state.cluster_ids().rbegin())) {
     beside.erase_range(kAccessRows, end);
     state.Clear();
   }

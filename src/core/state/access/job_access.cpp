@@ -51,14 +51,14 @@ Result<void> authorize_save(const store::Reader& reader, const auth::Grant& gran
   const model::Job stored = found.value_or(model::Job());
   const std::vector<std::string> earlier_parents = stored.all_parents();
   for (const std::string& parent : job.all_parents()) {
-    if (std::ranges::count(earlier_parents, parent) == 0 &&
+    if (!std::ranges::contains(earlier_parents, parent) &&
         !auth::may(grant.principal(), Capability::Write, parent)) {
       return auth::deny(grant.principal(), "needs the \"write\" capability on job " +
                                                go::quote(parent) + " to make it a parent");
     }
   }
   for (const model::Need& need : job.needs) {
-    if (std::ranges::count(stored.needs, need) == 0 &&
+    if (!std::ranges::contains(stored.needs, need) &&
         !auth::may(grant.principal(), Capability::Read, need.job)) {
       return auth::deny(grant.principal(), "needs the \"read\" capability on job " +
                                                go::quote(need.job) + " to wait for it");

@@ -70,7 +70,7 @@ Result<void> discard_messages(Txn& txn, const std::string& name) {
   DK_TRY(apply_retry_notifications(txn, discard));
   DK_ASSIGN(auto open, list_messages<store::Incident>(txn.batch(), incidents_of(name)));
   for (store::Incident& incident : open) {
-    if (std::ranges::count(discard.ids(), incident.notification_id()) == 0) continue;
+    if (!std::ranges::contains(discard.ids(), incident.notification_id())) continue;
     incident.clear_address_id();
     txn.put(incidents_of(name) + incident.key(), incident);
   }

@@ -25,7 +25,7 @@ Result<Outcome> apply_record_tenure(Txn& txn, const store::RecordTenureCommand& 
   auto& list = *tenures.mutable_list();
   if (list.empty()) list.Add();
   store::Tenure next = command.tenure();
-  if (std::ranges::count(list, next.id(), &store::Tenure::id) == 0) {
+  if (!std::ranges::contains(list, next.id(), &store::Tenure::id)) {
     DK_ASSIGN(const std::uint64_t end, find_end_of_tenure(txn, *list.rbegin()));
     list.rbegin()->set_last_index(end);
     next.set_first_index(txn.index());

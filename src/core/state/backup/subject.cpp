@@ -14,7 +14,7 @@ Result<void> check_generations(InvariantCheck& check) {
   DK_ASSIGN(const auto restore,
             read_message<store::RestoreState>(check.reader, store::keys::kRestore));
   DK_ASSIGN(const std::uint32_t current, store::read_generation(check.reader));
-  check.expect(std::ranges::count(restore.doomed(), current) == 0,
+  check.expect(!std::ranges::contains(restore.doomed(), current),
                "the current state is marked for deletion");
   check.expect(restore.id() == 0 || restore.generation() > current,
                "a restore is writing into the current state");

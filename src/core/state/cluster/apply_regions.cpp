@@ -103,8 +103,7 @@ Result<void> recover_regions(Txn& txn, const store::Recovery& recovery) {
 
 Result<bool> forget_lost_region(Txn& txn, const std::string& name) {
   DK_ASSIGN(auto regions, read_regions(txn.batch()));
-  if (std::ranges::count(regions.former(), name) == 0 || has_servers_in(regions, name))
-    return false;
+  if (!std::ranges::contains(regions.former(), name) || has_servers_in(regions, name)) return false;
   forget_region(name, &regions);
   put_regions(txn, regions);
   return true;

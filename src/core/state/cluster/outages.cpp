@@ -78,7 +78,7 @@ void merge_outage_cause(const Outage& seen, Outage* outage) {
   outage->set_cause(std::max(outage->cause(), seen.cause()));
   for (const std::string& server : seen.servers()) {
     if (outage->servers_size() < kOutageServersLimit &&
-        std::ranges::count(outage->servers(), server) == 0)
+        !std::ranges::contains(outage->servers(), server))
       outage->add_servers(server);
   }
   std::sort(outage->mutable_servers()->begin(), outage->mutable_servers()->end());
@@ -144,7 +144,7 @@ Result<Outcome> apply_outage_alert(Txn& txn, const store::OutageAlert& command) 
   store::OutageAlert& reported = *state.mutable_reported();
   reported.set_sent_at_ns(std::max(reported.sent_at_ns(), command.sent_at_ns()));
   for (const std::string& name : command.accepted_by()) {
-    if (std::ranges::count(reported.accepted_by(), name) == 0 &&
+    if (!std::ranges::contains(reported.accepted_by(), name) &&
         std::cmp_less(reported.accepted_by_size(), kDestinationsLimit))
       reported.add_accepted_by(name);
   }

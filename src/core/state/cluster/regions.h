@@ -28,7 +28,7 @@ inline const store::Regions::Server& listed_server(const store::Regions& regions
 }
 
 inline bool has_servers_in(const store::Regions& regions, const std::string& region) {
-  return std::ranges::count(regions.servers(), region, &store::Regions::Server::region) > 0;
+  return std::ranges::contains(regions.servers(), region, &store::Regions::Server::region);
 }
 
 // During a switch, every server counts as a standby, because another region may have the votes.

@@ -38,7 +38,7 @@ Result<bool> awaits_run_reports(const store::Reader& reader) {
   DK_ASSIGN(const auto regions, read_regions(reader));
   const auto is_unreported = [&](const store::FencedServer& server) {
     return model::get_time(server.since()) >= paused_at &&
-           std::ranges::count(reports.servers(), server.name()) == 0;
+           !std::ranges::contains(reports.servers(), server.name());
   };
   const auto is_lost = [&](const std::string& region) { return !has_servers_in(regions, region); };
   return std::ranges::any_of(fenced, is_unreported) ||

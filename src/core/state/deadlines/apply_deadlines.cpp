@@ -15,7 +15,7 @@ namespace {
 
 bool awaits_success(const store::JobDeadlines& row, std::int64_t time) {
   return time > row.cursor() || (is_last_unfinished(row) && row.last().scheduled_at() == time) ||
-         std::ranges::count(row.open(), time, &store::Deadline::scheduled_at) > 0;
+         std::ranges::contains(row.open(), time, &store::Deadline::scheduled_at);
 }
 
 // A run without a scheduled time stands for the latest one before the launch of its root.

@@ -7,7 +7,7 @@ namespace dkron::state {
 namespace {
 
 bool has_set_id(std::span<const std::uint32_t> ids, std::uint32_t id) {
-  return std::ranges::find(ids, id) != ids.end();
+  return std::ranges::contains(ids, id);
 }
 
 bool has_mark(const JobFlags& job, Mark mark) {

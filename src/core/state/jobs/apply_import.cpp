@@ -32,7 +32,7 @@ Result<void> complete_imported_executions(store::ImportHistoryCommand* command) 
   for (store::ImportedExecution& execution : *command->mutable_executions()) {
     store::Execution& row = *execution.mutable_row();
     if (!row.has_finished_at()) return invalid("an imported execution needs finished_at");
-    if (row.node().size() > model::kNameLimitBytes || row.node().find('\0') != std::string::npos)
+    if (row.node().size() > model::kNameLimitBytes || row.node().contains('\0'))
       return invalid("node_name must have at most 255 bytes, and no NUL");
     if (!row.has_started_at()) *row.mutable_started_at() = row.finished_at();
     if (row.group() <= 0) row.set_group(get_time(row.started_at()).unix_nanos());

@@ -13,9 +13,8 @@ namespace {
 // The schedule is not parsed as a whole, because that depends on the time zones of the host.
 bool ignores_jitter(std::string_view expression) {
   constexpr std::array<std::string_view, 4> kWords{"@after ", "@at ", "@every ", "@manually"};
-  return std::ranges::any_of(kWords, [expression](std::string_view word) {
-    return expression.find(word) != std::string_view::npos;
-  });
+  return std::ranges::any_of(
+      kWords, [expression](std::string_view word) { return expression.contains(word); });
 }
 
 Duration delay_of(const store::JobDefinition& job) {

@@ -69,7 +69,7 @@ Result<void> check_definition(InvariantCheck& check, const FoundJob& job) {
   for (const std::string& name : job.state.dependent_jobs()) {
     DK_ASSIGN(const auto child,
               read_message<store::JobDefinition>(check.reader, store::keys::definition(name)));
-    check.expect(std::ranges::count(model::parents_of(child), job.state.name()) > 0,
+    check.expect(std::ranges::contains(model::parents_of(child), job.state.name()),
                  "it lists a child that does not name it as a parent");
   }
   return {};

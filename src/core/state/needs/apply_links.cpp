@@ -17,7 +17,7 @@ constexpr int kNeededByLimit = 1'000;
 constexpr std::size_t kPrerequisitesLimit = 5'000;
 
 bool has_need_of(const store::JobDefinition& job, const std::string& name) {
-  return std::ranges::count(job.needs(), name, &store::Need::job) > 0;
+  return std::ranges::contains(job.needs(), name, &store::Need::job);
 }
 
 std::vector<std::string> jobs_awaited_by(const store::JobDefinition& job) {
@@ -36,7 +36,7 @@ Result<Outcome> check_need_cycle(Txn& txn, const store::JobDefinition& before,
     if (reached.emplace(name, link).second) open.push_back(name);
   };
   for (const std::string& name : jobs_awaited_by(after)) {
-    if (std::ranges::count(earlier, name) == 0) reach(name, name);
+    if (!std::ranges::contains(earlier, name)) reach(name, name);
   }
   for (; !open.empty() && !reached.contains(after.name()); open.pop_front()) {
     if (reached.size() > kPrerequisitesLimit)

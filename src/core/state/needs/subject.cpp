@@ -22,7 +22,7 @@ Result<void> check_need_links(InvariantCheck& check, const FoundJob& job) {
   for (const std::string& name : job.state.needed_by()) {
     DK_ASSIGN(const auto other,
               read_message<store::JobDefinition>(check.reader, store::keys::definition(name)));
-    check.expect(std::ranges::count(other.needs(), job.state.name(), &store::Need::job) > 0,
+    check.expect(std::ranges::contains(other.needs(), job.state.name(), &store::Need::job),
                  "it lists a job that does not need it");
   }
   return {};

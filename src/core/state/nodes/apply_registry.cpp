@@ -105,7 +105,7 @@ Result<Outcome> apply_register_node(Txn& txn, const Registration& command) {
   DK_ASSIGN(const auto revoked, txn.batch().get(registry_key(kRevokedKeyRows, key)));
   if (revoked) return refuse(ErrorCode::Forbidden, "this node was removed from the cluster");
   DK_ASSIGN(const auto stored, txn.find<store::RegisteredNode>(registry_key(kNodeRows, name)));
-  const bool has_key = stored && std::ranges::count(stored->keys(), key) > 0;
+  const bool has_key = stored && std::ranges::contains(stored->keys(), key);
   if (command.proof() == Registration::TOKEN)
     DK_TRY_RULE(use_join_token(txn, command, has_key ? stored->token_id() : "", &node));
   if (stored) {

@@ -14,7 +14,7 @@ const store::RegisteredNode* Registry::find(const std::string& name) const {
 
 bool Registry::has(const std::string& name, const std::string& key) const {
   const store::RegisteredNode* node = find(name);
-  return node != nullptr && std::ranges::count(node->keys(), key) > 0;
+  return node != nullptr && std::ranges::contains(node->keys(), key);
 }
 
 void Registry::apply(const RegistryChanged& change) {

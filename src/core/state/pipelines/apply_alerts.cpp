@@ -19,7 +19,7 @@ constexpr std::size_t kAlertOutputBytes = 1000;
 constexpr int kAlertOutputLines = 10;
 
 bool lists_event(const store::JobDefinition& job, model::News news) {
-  return std::ranges::count(job.notify_on(), to_string(news)) > 0;
+  return std::ranges::contains(job.notify_on(), to_string(news));
 }
 
 Alert pipeline_alert(model::News news, const store::PipelineRun& run, Instant now) {

@@ -27,7 +27,7 @@ Result<std::vector<store::FollowUp>> take_follow_ups(Txn& txn, const FoundJob& j
   const std::string& name = job.state.name();
   std::vector<store::FollowUp> taken;
   const auto add = [&](std::string_view, store::FollowUp&& row) {
-    if (std::ranges::count(row.children(), name) > 0) taken.push_back(std::move(row));
+    if (std::ranges::contains(row.children(), name)) taken.push_back(std::move(row));
     return taken.size() < kTriggersCanceledAtOnce;
   };
   // The triggers of a step are stored under the roots of its pipeline runs.
@@ -78,7 +78,7 @@ Result<bool> withdraw_trigger(Txn& txn, const store::Root& root, const std::stri
   std::optional<store::FollowUp> found;
   const auto look = [&](std::string_view, store::FollowUp&& row) {
     if (is_its_root(row.job_name() == name ? row.queued_root() : row.root()) &&
-        std::ranges::count(row.children(), name) > 0)
+        std::ranges::contains(row.children(), name))
       found = std::move(row);
     return !found;
   };

@@ -74,7 +74,7 @@ Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const store::R
   for (const StepId parent : graph[id].parents()) {
     const StepPhase phase = pipeline.phase(parent);
     if (is_untriggered(phase) || (is_open(phase) && !graph.is_repeating(parent)) ||
-        std::ranges::count(step.ignored_parents(), parent) > 0)
+        std::ranges::contains(step.ignored_parents(), parent))
       continue;
     DK_ASSIGN(const bool is_parent_claimed, is_claimed(pipeline, parent, takeover));
     ++(is_parent_claimed ? claimed : unclaimed);

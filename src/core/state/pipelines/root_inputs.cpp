@@ -16,7 +16,7 @@ constexpr std::string_view kNotDeclared = ", which that job does not declare in 
 
 bool starts_program(const store::JobDefinition& job) {
   constexpr std::array<std::string_view, 4> kExecutors{"shell", "docker", "kubernetes", "ecs"};
-  return std::ranges::count(kExecutors, job.executor()) > 0;
+  return std::ranges::contains(kExecutors, job.executor());
 }
 
 // Whether the settings name a variable that neither the job nor every node sets.
@@ -27,7 +27,7 @@ bool asks_for_variable(const store::JobDefinition& job, const std::string& name)
                       (config.contains("env") &&
                        ("," + config.at("env")).find("," + name + "=") != std::string::npos);
   if (is_set || !job.inputs().empty() || !starts_program(job) ||
-      std::ranges::count(kOfNode, name) > 0 || name.starts_with("LD_"))
+      std::ranges::contains(kOfNode, name) || name.starts_with("LD_"))
     return false;
   return settings_contain(job, "$" + name, true) || settings_contain(job, "${" + name, true);
 }
@@ -191,7 +191,7 @@ Result<std::string> RootInputs::pass_variable(const std::string& name, const std
   if (declared != job_.inputs().end()) {
     if (is_default(name) && declared->second.has_default_value()) return "";
     const auto& options = declared->second.options();
-    if (!options.empty() && std::ranges::count(options, value) == 0)
+    if (!options.empty() && !std::ranges::contains(options, value))
       return ", whose value is not among its own options";
   } else {
     if (!asks_for_variable(job_, name)) return "";

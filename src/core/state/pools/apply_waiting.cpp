@@ -127,7 +127,7 @@ struct EndingWait {
     if (node == target.node()) return true;
     DK_ASSIGN(const auto taken, find_taken_nodes(txn, definition, state));
     return !taken.nodes.contains(node) &&
-           std::ranges::count(run.targets(), node, &store::Target::node) == 0;
+           !std::ranges::contains(run.targets(), node, &store::Target::node);
   }
 
   void record_delay(LedgerRow& row) const {

@@ -21,7 +21,7 @@ Result<store::Pool> parse_pool(const std::string& name, std::string_view json) {
   if (error || !document.is_object()) return invalid("the body must be a JSON object");
   const boost::json::object& fields = document.get_object();
   for (const auto& field : fields) {
-    if (std::ranges::count(kKnown, std::string_view(field.key())) == 0) {
+    if (!std::ranges::contains(kKnown, std::string_view(field.key()))) {
       return invalid("unknown field \"" + std::string(field.key()) +
                      "\"; the limits are max_running, max_starts_per_second and max_wait");
     }

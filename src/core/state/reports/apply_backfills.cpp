@@ -61,7 +61,7 @@ Result<void> record_reported_backfill(Txn& txn, const store::ReportRunsCommand& 
   // The recovery itself has listed the times of a backfill that it found in the log.
   DK_ASSIGN(auto reports, txn.read<store::RunReports>(kRunReportsKey));
   if (backfill.id() <= find_recovery_of(recoveries, report.recovery_epoch()).kept_index() ||
-      std::ranges::count(reports.backfills(), backfill.id()) > 0)
+      std::ranges::contains(reports.backfills(), backfill.id()))
     return {};
   auto& listed = *reports.mutable_backfills();
   if (listed.size() >= kRememberedBackfillsLimit) listed.erase(listed.begin());

@@ -83,7 +83,7 @@ Result<void> record_launches(Txn& txn, std::uint64_t uid,
 void add_reporting_server(const store::ReportRunsCommand& report, const store::Recovery& recovery,
                           store::RunReports* reports) {
   const auto is_missing = [reports](const std::string& server) {
-    return std::ranges::count(reports->servers(), server) == 0;
+    return !std::ranges::contains(reports->servers(), server);
   };
   if (is_missing(report.reporter()) && reports->servers_size() < kReportingServersLimit)
     reports->add_servers(report.reporter());

@@ -12,7 +12,7 @@ namespace dkron::state {
 namespace {
 
 bool has_waiting_target(const store::OpenGroup& run) {
-  return std::ranges::count(run.targets(), store::Target::WAITING, &store::Target::phase) > 0;
+  return std::ranges::contains(run.targets(), store::Target::WAITING, &store::Target::phase);
 }
 
 bool is_time_withdrawn(const model::Job& before, const model::Job& job, Instant time) {

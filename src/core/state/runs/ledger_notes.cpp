@@ -55,7 +55,7 @@ Result<Instant> find_lost_history_end(const store::Reader& reader) {
 Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, std::uint64_t uid) {
   DK_ASSIGN(const auto reports, read_message<store::RunReports>(reader, kRunReportsKey));
   if (!reports.is_complete() || reports.covers_from_ns() == 0 ||
-      std::ranges::count(reports.repaired_jobs(), uid) > 0)
+      std::ranges::contains(reports.repaired_jobs(), uid))
     return std::nullopt;
   DK_ASSIGN(const auto notes, read_ledger_notes(reader, uid));
   if (notes.reported_times() >= kReportedTimesLimit) return std::nullopt;

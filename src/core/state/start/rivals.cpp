@@ -129,7 +129,7 @@ std::optional<Holder> avoid_taken_nodes(const Taken& taken, const std::vector<Ru
   }
   for (const RunTarget& other : others) {
     if (free.size() >= targets->size()) break;
-    const bool is_chosen = std::ranges::count(free, other.node, &RunTarget::node) > 0;
+    const bool is_chosen = std::ranges::contains(free, other.node, &RunTarget::node);
     if (!taken.nodes.contains(other.node) && !is_chosen) free.push_back(other);
   }
   *targets = std::move(free);

@@ -35,7 +35,7 @@ Result<void> read_finding_destinations(const List& entries, Notifications* out) 
     std::string entry(go::trim_space(text));
     if (const auto is_on = parse_boolean(entry))
       entry = *is_on ? Notifications::kServersWebhook : "";
-    if (entry.empty() || std::ranges::count(out->findings, entry) > 0) continue;
+    if (entry.empty() || std::ranges::contains(out->findings, entry)) continue;
     DK_TRY(check_finding_destination(entry, *out));
     out->findings.push_back(entry);
   }

@@ -29,7 +29,7 @@ Result<void> refuse_without(const Settings& settings, std::string_view prefix,
 
 Result<std::string> read_login_url(const Settings& settings, const std::string& name) {
   std::string url = login_text(settings, name);
-  if (is_protected_url(url) && url.find('?') == std::string::npos) return url;
+  if (is_protected_url(url) && !url.contains('?')) return url;
   return invalid("config: " + name +
                  " must be an https URL without credentials, query or fragment. http is allowed "
                  "only for loopback addresses");

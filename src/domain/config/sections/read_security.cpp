@@ -54,8 +54,7 @@ Result<std::vector<std::string>> read_allow_list(
 Result<void> check_basic_credentials(const Security& security) {
   if (security.username.empty() != security.password.empty())
     return invalid("config: username and password must be set together");
-  if (security.username.find(':') != std::string::npos)
-    return invalid("config: username must not contain a colon");
+  if (security.username.contains(':')) return invalid("config: username must not contain a colon");
   if (std::max(security.username.size(), security.password.size()) > kCredentialLimitBytes)
     return invalid("config: username and password must be at most 1024 bytes long");
   return {};

@@ -77,7 +77,7 @@ class ComponentReader {
   Result<void> take(IcalProperty property) {
     const std::string name = ascii_upper(property.value.substr(0, 64));
     if (property.name == "BEGIN") return begin(name, property.line);
-    if (property.name == "END" && std::ranges::count(open_, name) > 0) {
+    if (property.name == "END" && std::ranges::contains(open_, name)) {
       close_inside(name, property.line);
       open_.pop_back();
       has_ended_ |= open_.empty();

@@ -136,7 +136,7 @@ void warn_about_tags(const StringMap& tags, Warnings* warnings) {
 }
 
 void warn_about_notifications(const Job& job, Warnings* warnings) {
-  if (job.notify_on.size() > 1 && std::ranges::count(job.notify_on, "none") > 0)
+  if (job.notify_on.size() > 1 && std::ranges::contains(job.notify_on, "none"))
     warnings->emplace_back("notify_on: \"none\" is ignored alongside other events; remove it");
   const MailAddresses owners = parse_mail_addresses(job.owner_email);
   for (const std::string& entry : owners.invalid) {
@@ -155,7 +155,7 @@ void warn_about_notifications(const Job& job, Warnings* warnings) {
 // Empty if no wait for a slot or behind another run can make the job miss a time.
 std::string describe_wait_limit(const Job& job) {
   if (job.is_child() || job.schedule == "@manually") return "";
-  if (job.schedule.find("@after ") != std::string::npos) return "the grace period of @after";
+  if (job.schedule.contains("@after ")) return "the grace period of @after";
   const MissedRuns missed = job.missed();
   if (missed.policy == MissedPolicy::Skip || missed.window == MissedRuns::kDefaultWindow) return "";
   return "the missed_runs window of " + format_duration(missed.window);
@@ -190,8 +190,8 @@ std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& s
 
 bool names_scheduled_time(const Job& job) {
   return job.executor_config && std::ranges::any_of(*job.executor_config, [](const auto& setting) {
-           return setting.second.find("DKRON_SCHEDULED_AT") != std::string::npos ||
-                  setting.second.find("DKRON_PIPELINE_SCHEDULED_AT") != std::string::npos;
+           return setting.second.contains("DKRON_SCHEDULED_AT") ||
+                  setting.second.contains("DKRON_PIPELINE_SCHEDULED_AT");
          });
 }
 

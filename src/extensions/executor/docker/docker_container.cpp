@@ -169,7 +169,7 @@ class DockerContainer final : public RemoteWork {
       }
       // Podman reports the conflict with status 500.
       const bool is_taken = body.error().code == ErrorCode::Conflict ||
-                            body.error().message.find("already in use") != std::string::npos;
+                            body.error().message.contains("already in use");
       if (!is_taken || tries == kNameConflictTries) return fail(body.error());
       sweeper_->sweep(engine_, call, identity_.owner);
       if (!call.pause(kNameConflictBackoff)) return fail(body.error());

@@ -76,7 +76,7 @@ Result<void> add_container_volumes(const Config& config, boost::json::object* re
   for (const std::string& volume : volumes) {
     if (!RE2::FullMatch(volume, kVolume))
       return invalid("volumes: use SOURCE:/PATH or SOURCE:/PATH:MODE, separated by commas");
-    if (volume.find(':') == std::string::npos) {
+    if (!volume.contains(':')) {
       anonymous[volume].emplace_object();
     } else {
       binds.emplace_back(volume);
@@ -120,8 +120,7 @@ Result<void> read_docker_image(const Config& config, DockerLaunch* launch) {
     return invalid("pull: use missing, always or never");
   }
   launch->registry_auth = find_value(config, "registryAuth");
-  if (launch->registry_auth.empty() || launch->registry_auth.find(':') != std::string::npos)
-    return {};
+  if (launch->registry_auth.empty() || launch->registry_auth.contains(':')) return {};
   return invalid("registryAuth: use USER:PASSWORD");
 }
 

@@ -36,7 +36,7 @@ void add_container_event(std::string_view line, const StoppedContainer& containe
   const std::string_view signal = codec::find_text(
       codec::find_object(codec::find_object(event, "Actor"), "Attributes"), "signal");
   const bool is_stop_signal =
-      container.has_own_stop_signal || std::ranges::count(kStopSignals, signal) > 0;
+      container.has_own_stop_signal || std::ranges::contains(kStopSignals, signal);
   if (!action.empty()) events->has_any = true;
   if (action == "die" || action == "died") events->has_exit = true;
   if (action == "stop" || action == "restart" || (action == "kill" && is_stop_signal))

@@ -87,9 +87,7 @@ Error read_aws_refusal(const net::FetchResult& response) {
   Error error{ErrorCode::InvalidArgument,
               type.empty() ? fmt::format("status {} {}", response.status, go::quote(response.body))
                            : fmt::format("{}: {}", type, message)};
-  const auto is_about = [type](std::string_view word) {
-    return type.find(word) != std::string_view::npos;
-  };
+  const auto is_about = [type](std::string_view word) { return type.contains(word); };
   if (cloud::is_throttling(response.status, error.message)) {
     error.code = ErrorCode::RateLimited;
   } else if (response.status >= 500) {

@@ -88,7 +88,7 @@ GrpcResponses write_grpc_responses(BlockingCall& call, GrpcStream& stream, GrpcS
 }
 
 Result<void> check_grpc_status(const GrpcPlan& plan, const GrpcStatus& status) {
-  if (!status.has_expired && std::ranges::count(plan.expected_codes, status.code) > 0) return {};
+  if (!status.has_expired && std::ranges::contains(plan.expected_codes, status.code)) return {};
   std::string expected;
   for (const int code : plan.expected_codes)
     expected.append(expected.empty() ? "" : " or ").append(grpc_code_name(code));

@@ -119,7 +119,7 @@ std::string grpc_header_name(std::string_view line) {
 }
 
 bool is_reserved_by_grpc(std::string_view name) {
-  return std::ranges::count(go::fields(kGrpcReservedHeaders), name) > 0;
+  return std::ranges::contains(go::fields(kGrpcReservedHeaders), name);
 }
 
 // The library aborts the process on metadata that is not valid, so these checks must stay strict.
@@ -157,8 +157,7 @@ Result<void> read_grpc_headers(const RunContext& context, GrpcPlan* plan) {
     if (line.empty()) continue;
     DK_TRY(add_grpc_header(line, context.secrets.config.contains("headers"), plan));
   }
-  if (std::ranges::count(plan->metadata, kGrpcIdempotencyKey, &GrpcMetadata::value_type::first) ==
-      0)
+  if (!std::ranges::contains(plan->metadata, kGrpcIdempotencyKey, &GrpcMetadata::value_type::first))
     plan->metadata.emplace_back(kGrpcIdempotencyKey, deduplication_key(context));
   return {};
 }

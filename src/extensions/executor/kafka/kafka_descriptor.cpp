@@ -104,10 +104,10 @@ Result<KafkaMessage> read_kafka_message(const RunContext& context,
   if (!headers) return fail(headers.error());
   message.headers = std::move(*headers);
   for (const BrokerField& header : message.headers) {
-    if (header.name.find('\0') != std::string::npos)
+    if (header.name.contains('\0'))
       return invalid("headers: a name must not contain a NUL character");
   }
-  if (std::ranges::count(message.headers, kKafkaRunHeader, &BrokerField::name) == 0)
+  if (!std::ranges::contains(message.headers, kKafkaRunHeader, &BrokerField::name))
     message.headers.push_back({kKafkaRunHeader, {}, deduplication_key(context)});
   message.value = message_body(context, find_value(config, "message"));
   return message;
@@ -160,7 +160,7 @@ Result<Config> kafka_properties(const Config& config) {
     servers.append(servers.empty() ? "" : ",").append(broker);
   if (const std::string_view codec = find_value(config, "compression"); !codec.empty()) {
     constexpr std::array<std::string_view, 5> kCodecs = {"none", "gzip", "snappy", "lz4", "zstd"};
-    if (std::ranges::count(kCodecs, codec) == 0)
+    if (!std::ranges::contains(kCodecs, codec))
       return invalid("compression: use none, gzip, snappy, lz4 or zstd");
     properties["compression.codec"] = codec;
   }

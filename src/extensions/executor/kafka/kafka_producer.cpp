@@ -237,7 +237,7 @@ int kafka_library_version() {
 std::string explain_kafka_login(std::string_view reason, std::string_view mechanism,
                                 int library_version) {
   const bool may_be_nonce = library_version < 0x020601 && mechanism.starts_with("SCRAM") &&
-                            reason.find("SASL authentication error") != std::string_view::npos;
+                            reason.contains("SASL authentication error");
   if (!may_be_nonce) return std::string(reason);
   return fmt::format(
       "{}; the password may be correct: this node has librdkafka {}.{}.{}, whose SCRAM nonce Kafka "

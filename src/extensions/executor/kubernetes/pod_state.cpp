@@ -55,7 +55,7 @@ void read_pod_waiting(const boost::json::object* status, PodState* pod) {
         continue;
       pod->waiting_reason = explain_pod_state(waiting);
       pod->has_start_error =
-          std::ranges::count(go::fields(kPodStartErrors), codec::find_text(waiting, "reason")) > 0;
+          std::ranges::contains(go::fields(kPodStartErrors), codec::find_text(waiting, "reason"));
     }
   }
 }

@@ -93,7 +93,7 @@ Result<NatsMessage> read_nats_message(const RunContext& context, std::vector<std
   if (!headers) return fail(headers.error());
   message.headers = std::move(*headers);
   for (const BrokerField& header : message.headers) {
-    if (std::ranges::any_of(header.name, ends_word) || header.name.find(':') != std::string::npos ||
+    if (std::ranges::any_of(header.name, ends_word) || header.name.contains(':') ||
         std::ranges::any_of(header.text, ends_line)) {
       return invalid("headers: names must not contain blanks or colons, nor values line breaks");
     }

@@ -13,7 +13,7 @@ constexpr const char* kPubSubEmulatorVariable = "PUBSUB_EMULATOR_HOST";
 Result<std::string> read_pubsub_origin(std::string_view name, std::string_view text,
                                        std::string_view default_scheme) {
   if (text.empty()) return std::string();
-  const bool has_scheme = text.find("://") != std::string_view::npos;
+  const bool has_scheme = text.contains("://");
   const auto url = cloud::split_api_url(has_scheme ? std::string(text)
                                                    : fmt::format("{}://{}", default_scheme, text));
   if (url && url->path == "/") return url->origin;

@@ -116,7 +116,7 @@ Result<RabbitServer> read_rabbit_server(const RunContext& context,
   if (context.config.empty()) return invalid("RabbitMQ config is empty");
   const std::string_view text = find_value(context.config, "url");
   if (text.empty()) return invalid("RabbitMQ url is empty");
-  if (text.find(' ') != std::string_view::npos) return invalid("URI must not contain whitespace");
+  if (text.contains(' ')) return invalid("URI must not contain whitespace");
   auto url = parse_broker_url(text);
   if (!url) return fail(url.error());
   if (url->scheme != "amqp" && url->scheme != "amqps")

@@ -20,7 +20,7 @@ std::string_view file_name_of(std::string_view path) {
 
 bool is_shell_program(std::string_view word) {
   static constexpr std::string_view kShells[] = {"sh", "bash", "dash", "ash", "ksh", "zsh"};
-  return std::ranges::count(kShells, file_name_of(word)) > 0;
+  return std::ranges::contains(kShells, file_name_of(word));
 }
 
 // Whether the script has the operator `|`, outside of quotes, comments and the patterns of `case`.
@@ -91,7 +91,7 @@ std::vector<std::string> find_shell_notices(const model::Job& job) {
         "one fails; run it as bash -o pipefail -c 'COMMAND'");
   }
   // A shell, like env, looks up the actual program in the job's PATH.
-  if (has_shell || !has_path || words.empty() || words.front().find('/') != std::string::npos ||
+  if (has_shell || !has_path || words.empty() || words.front().contains('/') ||
       words.front() == "env" || is_shell_program(words.front()))
     return notices;
   const std::string program = go::quote(words.front().substr(0, kShownProgramBytes));

@@ -29,7 +29,7 @@ bool is_assignment(std::string_view word) {
 bool is_interpreter(std::string_view word) {
   static constexpr std::string_view kPrograms[] = {"sh",  "bash", "dash", "zsh", "ssh",  "su",
                                                    "awk", "perl", "php",  "jq",  "pwsh", "mongosh"};
-  return std::ranges::count(kPrograms, word.substr(word.rfind('/') + 1)) > 0;
+  return std::ranges::contains(kPrograms, word.substr(word.rfind('/') + 1));
 }
 
 void check_words(const ShellWords& split, std::vector<std::string>* warnings) {
@@ -45,16 +45,15 @@ void check_words(const ShellWords& split, std::vector<std::string>* warnings) {
                                                    "exit", "eval",   "while",  "unset"};
   if (!split.lossy_operator.empty()) warnings->push_back(describe_cut(split.lossy_operator));
   for (const auto& [character, effect] : kEffects) {
-    if (split.literal_syntax.find(character) != std::string::npos)
+    if (split.literal_syntax.contains(character))
       warnings->push_back(std::string(effect) + std::string(kUseShell));
   }
-  if (split.literal_syntax.find('\\') != std::string::npos) {
+  if (split.literal_syntax.contains('\\')) {
     warnings->emplace_back(
         "a backslash in the command is removed, or changes the next character; put the argument "
         "in single quotes to keep it");
   }
-  if (split.literal_syntax.find('"') != std::string::npos &&
-      std::ranges::none_of(split.words, is_interpreter)) {
+  if (split.literal_syntax.contains('"') && std::ranges::none_of(split.words, is_interpreter)) {
     warnings->push_back(
         "the command's $ or backquotes are passed on as text, even in double quotes" +
         std::string(kUseShell));

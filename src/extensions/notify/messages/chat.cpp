@@ -55,7 +55,7 @@ std::string code_block(const std::string& escaped) {
 std::string backslash_escaped(std::string_view text, std::string_view special) {
   std::string escaped;
   for (const char c : text) {
-    if (special.find(c) != std::string_view::npos) escaped += '\\';
+    if (special.contains(c)) escaped += '\\';
     escaped += c;
   }
   return escaped;

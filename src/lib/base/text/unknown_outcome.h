@@ -9,7 +9,7 @@
 namespace dkron {
 
 inline bool says_outcome_unknown(std::string_view message) {
-  return message.find("the outcome is unknown") != std::string_view::npos;
+  return message.contains("the outcome is unknown");
 }
 
 // A message that already says so is returned unchanged.

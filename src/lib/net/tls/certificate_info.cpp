@@ -93,8 +93,8 @@ bool is_signed_by(const std::string& certificate, const std::string& authority) 
 }
 
 bool is_revoked(X509* certificate, const std::string& revoked) {
-  if (revoked.find(key_fingerprint_of(certificate)) != std::string::npos) return true;
-  if (revoked.find("CRL-----") == std::string::npos) return false;
+  if (revoked.contains(key_fingerprint_of(certificate))) return true;
+  if (!revoked.contains("CRL-----")) return false;
   const pem::BioPtr text = pem::open_text(revoked);
   while (const pem::RevocationListPtr list = pem::read_revocation_list(text.get())) {
     X509_REVOKED* entry = nullptr;

@@ -111,7 +111,7 @@ Result<void> check_dns_name(const std::string& text) {
   const bool is_valid =
       !rest.empty() && name.size() <= kDnsNameLimitBytes &&
       rest.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string_view::npos &&
-      !rest.starts_with('.') && !rest.ends_with('.') && rest.find("..") == std::string_view::npos;
+      !rest.starts_with('.') && !rest.ends_with('.') && !rest.contains("..");
   if (!is_valid || is_ip_address(name)) return invalid(go::quote(text) + " is not a DNS name");
   for (const auto role : {CertificateRole::Server, CertificateRole::Agent, CertificateRole::Cli}) {
     if (name == std::string(to_string(role)).append(kRoleDomain))

@@ -108,7 +108,7 @@ class EnrollmentClient {
     const auto* chain = ::X509_STORE_CTX_get0_untrusted(presented);
     for (int i = 0; i < sk_X509_num(chain); ++i) {
       X509* authority = sk_X509_value(chain, i);
-      if (std::ranges::count(call_.authorities, inspect_certificate(authority).fingerprint) == 0)
+      if (!std::ranges::contains(call_.authorities, inspect_certificate(authority).fingerprint))
         continue;
       DK_TRY(verify_chain(to_pem(leaf), to_pem(authority)));
       if (call_.check_server) DK_TRY(call_.check_server(to_pem(leaf)));

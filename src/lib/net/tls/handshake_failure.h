@@ -10,9 +10,7 @@ namespace dkron::net {
 
 // `curl_text` is libcurl's description of the failure.
 inline Error handshake_failure(std::string_view curl_text, bool has_failed_verification) {
-  const auto says = [curl_text](std::string_view words) {
-    return curl_text.find(words) != std::string_view::npos;
-  };
+  const auto says = [curl_text](std::string_view words) { return curl_text.contains(words); };
   if (says("wrong version number"))
     return {ErrorCode::Io, "http: server gave HTTP response to HTTPS client"};
   if (!has_failed_verification) return {ErrorCode::Io, "tls: " + std::string(curl_text)};

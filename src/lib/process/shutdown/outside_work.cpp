@@ -151,7 +151,7 @@ bool OutsideWork::is_outside(pid_t pid) const {
   if (!cgroup.empty() && cgroup != own_cgroup_ && !cgroup.starts_with(own_cgroup_ + "/"))
     return true;
   const std::string name = read_sampled_file(proc_directory(pid) / "comm");
-  return std::ranges::count(kDelegatingPrograms, go::trim_space(name)) > 0;
+  return std::ranges::contains(kDelegatingPrograms, go::trim_space(name));
 }
 
 }  // namespace dkron::process

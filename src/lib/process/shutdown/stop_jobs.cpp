@@ -70,8 +70,7 @@ std::vector<FoundReaper> find_reapers() {
 
 bool is_in_unit(const Path& process, std::string_view unit) {
   const std::string groups = read_file(process / "cgroup", kProcFileLimitBytes).value_or("");
-  return groups.find(".slice/" + std::string(unit) + "\n") != std::string::npos &&
-         groups.find("/user@") == std::string::npos;
+  return groups.contains(".slice/" + std::string(unit) + "\n") && !groups.contains("/user@");
 }
 
 Result<void> stop_reapers(const std::vector<FoundReaper>& reapers) {

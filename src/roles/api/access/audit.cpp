@@ -40,7 +40,7 @@ Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now
   static constexpr auto kParameters = std::to_array<std::string_view>(
       {"limit", "since", "until", "kind", "result", "caller", "target", "pretty", "consistent"});
   for (const net::QueryParameter& parameter : exchange.request().query) {
-    if (std::ranges::count(kParameters, parameter.name) > 0) continue;
+    if (std::ranges::contains(kParameters, parameter.name)) continue;
     return invalid("unknown parameter " + go::quote(parameter.name) +
                    "; use limit, since, until, kind, result, caller or target");
   }
@@ -62,7 +62,7 @@ Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now
                    target = std::string(exchange.query("target"))](const store::AuditRecord& one) {
     return (kind < 0 || one.kind() == kind) && (result < 0 || one.outcome() == result) &&
            (target.empty() || auth::is_about(one, target)) &&
-           (one.caller().find(caller) != std::string::npos || one.accessor() == caller);
+           (one.caller().contains(caller) || one.accessor() == caller);
   };
   return query;
 }

@@ -130,7 +130,7 @@ Result<std::vector<std::string>> warn_of_deletion(const store::Reader& reader,
   std::size_t naming = 0;
   DK_TRY(state::scan_prefix<store::JobDefinition>(
       reader, "j/", [&](std::string_view, const auto& job) {
-        naming += std::ranges::count(job.notify(), name) > 0 ? 1U : 0U;
+        naming += std::ranges::contains(job.notify(), name) ? 1U : 0U;
         return true;
       }));
   std::vector<std::string> warnings;

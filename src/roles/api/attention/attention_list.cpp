@@ -139,7 +139,7 @@ Result<void> follow_owed_advice(const OwedView& view, std::uint64_t root, Instan
   DK_ASSIGN(const auto job, state::find_job_rows(view.reader(), root));
   if (!job) return {};
   const auto group = std::ranges::find_if(groups, [&job](const OwedGroup& one) {
-    return std::ranges::count(one.jobs, job->state.name()) > 0;
+    return std::ranges::contains(one.jobs, job->state.name());
   });
   advice->next_step = "Run `dkron owed finish " + job->state.name() + "`";
   if (group != groups.end() && group->job_count == 1) {

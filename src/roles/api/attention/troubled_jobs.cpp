@@ -84,7 +84,7 @@ Result<TroubledJobs> find_troubled_jobs(const Services& services, const Exchange
     if (!found.owing.empty() && (job.owes || job.has_parent) &&
         examined++ < kExaminedTroublesLimit) {
       DK_ASSIGN(const auto owing, find_owing_root(view, job.uid, worst->trouble));
-      root = owing && std::ranges::count(found.owing, *owing) > 0 ? *owing : 0;
+      root = owing && std::ranges::contains(found.owing, *owing) ? *owing : 0;
     }
     found.others += root == 0 ? 1 : 0;
     found.listed.push_back({static_cast<std::size_t>(worst->trouble),

@@ -22,7 +22,7 @@ inline Result<boost::json::object> read_fields(const Exchange& exchange,
   boost::json::value value = body.empty() ? boost::json::object() : boost::json::parse(body, error);
   if (error || !value.is_object()) return invalid("the body must be a JSON object");
   for (const auto& field : value.get_object()) {
-    if (std::ranges::find(known, std::string_view(field.key())) == known.end())
+    if (!std::ranges::contains(known, std::string_view(field.key())))
       return invalid("unknown field \"" + std::string(field.key()) + "\"");
   }
   return std::move(value.get_object());

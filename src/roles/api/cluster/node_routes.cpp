@@ -34,10 +34,10 @@ Reply set_drained(const Services& services, const ExchangePtr& exchange, bool dr
                 "node " + name + " not found; `dkron members` lists the nodes");
   };
   if (!model::is_valid_utf8(name)) return invalid("the node name is not valid UTF-8");
-  const bool is_member = std::ranges::count(services.cluster.members(), name, &Member::name) > 0;
+  const bool is_member = std::ranges::contains(services.cluster.members(), name, &Member::name);
   if (drained && !is_member) {
     DK_ASSIGN(const auto nodes, state::read_drained_nodes(services.store.reader()));
-    if (std::ranges::count(nodes.list(), name, &store::DrainedNode::name) == 0) return not_found();
+    if (!std::ranges::contains(nodes.list(), name, &store::DrainedNode::name)) return not_found();
   }
   store::SetNodeDrainCommand command;
   command.mutable_node()->set_name(name);

@@ -40,7 +40,7 @@ Result<std::vector<std::string>> read_missed_values(const net::Request& request)
     }
   }
   // The server drops a parameter with a malformed escape.
-  if (values.empty() && request.target.find("missed=") != std::string::npos)
+  if (values.empty() && request.target.contains("missed="))
     return invalid("missed must be \"policy\" or \"skip\"");
   if (request.body.empty()) return values;
   if (request.body.size() > kResumeBodyLimitBytes)

@@ -312,7 +312,7 @@ std::vector<std::string> PipelineView::obstacles_in(const state::ResumePlan& pla
   }
   for (const auto& [job, reason] : plan.stopped) {
     if (sentences.size() == kResumeObstaclesLimit) break;
-    if (std::ranges::count(plan.uncertain, job) == 0)
+    if (!std::ranges::contains(plan.uncertain, job))
       sentences.push_back("job " + name_of(job) + " cannot start again, because " + reason);
   }
   return sentences;

@@ -98,7 +98,7 @@ struct RunSelection {
 
   bool includes(const RunSummary& run) const {
     return (!matches || uids.contains(run.uid())) && (names.empty() || names.contains(run.job())) &&
-           (node.empty() || std::ranges::count(run.nodes(), node) > 0) &&
+           (node.empty() || std::ranges::contains(run.nodes(), node)) &&
            grant.allows(auth::Capability::Read, run.job());
   }
 

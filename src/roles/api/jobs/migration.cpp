@@ -91,7 +91,7 @@ std::string verdict_json(const Services& services, const model::Job& job,
                          const Result<model::JobReview>& valid, std::vector<std::string> warnings) {
   if (valid) std::ranges::move(find_warnings(services, job, *valid), std::back_inserter(warnings));
   const auto obstacle = valid ? find_run_obstacle(services, job, *valid) : std::nullopt;
-  if (obstacle && std::ranges::count(warnings, *obstacle) == 0) warnings.push_back(*obstacle);
+  if (obstacle && !std::ranges::contains(warnings, *obstacle)) warnings.push_back(*obstacle);
   const bool runs = valid && !obstacle;
   auto json = JsonWriter::object();
   json.field("valid", valid.has_value());

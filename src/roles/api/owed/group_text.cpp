@@ -152,7 +152,7 @@ Result<std::string> advise_on_fenced_node(const OwedView& view, const OwedEntry&
   if (!entry.attempt().lost()) return "";
   DK_ASSIGN(const auto fenced, state::read_fenced_servers(view.reader()));
   const std::string& node = entry.attempt().node();
-  if (std::ranges::count(fenced, node, &store::FencedServer::name) == 0) return "";
+  if (!std::ranges::contains(fenced, node, &store::FencedServer::name)) return "";
   return "Rejoin the fenced server " + node + " first, because it may have the result. ";
 }
 

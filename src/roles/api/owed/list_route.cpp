@@ -46,7 +46,7 @@ Result<OwedSelection> read_owed_query(const Exchange& exchange) {
       {"job", "since", "until", "code", "limit", "after", "consistent", "pretty"});
   OwedSelection selection;
   for (const net::QueryParameter& parameter : exchange.request().query) {
-    if (std::ranges::count(kKnown, parameter.name) == 0)
+    if (!std::ranges::contains(kKnown, parameter.name))
       return invalid("unknown parameter " + go::quote(parameter.name.substr(0, 64)));
     if (parameter.name == "job") selection.jobs.push_back(parameter.value);
   }

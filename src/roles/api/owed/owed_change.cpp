@@ -90,7 +90,7 @@ std::string describe_left_out_steps(const OwedView& view, const OwedEntry& entry
   const bool is_resume = plan.action == state::FinishPlan::Action::Resume;
   std::vector<std::string> steps;
   std::ranges::copy_if(disabled, std::back_inserter(steps), [&](const std::string& step) {
-    return step != entry.step() && (!is_resume || std::ranges::count(plan.following, step) > 0);
+    return step != entry.step() && (!is_resume || std::ranges::contains(plan.following, step));
   });
   if (steps.empty()) return "";
   return steps.size() == 1

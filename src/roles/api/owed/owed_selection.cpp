@@ -132,7 +132,7 @@ Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobI
     return invalid("a request can name at most 100 jobs");
   if (selection.since > selection.until) return invalid("since is after until");
   constexpr std::array kCodes{"", "failed", "canceled", "missed", "may_have_run"};
-  if (std::ranges::count(kCodes, selection.code) == 0)
+  if (!std::ranges::contains(kCodes, selection.code))
     return invalid("the code of a cause must be failed, canceled, missed or may_have_run");
   constexpr std::size_t kFewNames = 10;  // Each costs a search.
   OwedRoots roots;

@@ -69,7 +69,7 @@ Result<WaitingRuns> find_waiting_runs(const store::Reader& reader, std::uint64_t
   const auto add = [&](const store::OpenGroup& run, const store::Target& target,
                        store::LedgerRow::Reason obstacle) {
     if (runs.contains(run.group()) ||
-        std::ranges::count(run.targets(), store::Target::OPEN, &store::Target::phase) > 0)
+        std::ranges::contains(run.targets(), store::Target::OPEN, &store::Target::phase))
       return;
     runs[run.group()] = {run.kind(), target.pool(), model::get_time(target.waiting_since()),
                          obstacle};

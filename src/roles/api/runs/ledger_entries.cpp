@@ -56,7 +56,7 @@ LedgerEntry backfill_entry(const state::BackfilledRuns::value_type& backfilled) 
 
 Result<void> mark_waiting(const store::Reader& reader, const model::Job& job,
                           std::span<LedgerEntry> entries) {
-  if (std::ranges::count(entries, "running", &LedgerEntry::result) == 0) return {};
+  if (!std::ranges::contains(entries, "running", &LedgerEntry::result)) return {};
   DK_ASSIGN(const auto waiting, find_waiting_runs_with_reasons(reader, job.uid));
   for (LedgerEntry& entry : entries) {
     const auto run = waiting.find(entry.row.group());

@@ -173,7 +173,7 @@ Result<store::AlertMessage> write_message(const MessageContext& context, Inciden
   if (message.event().empty()) message.set_event(to_string(alerts::Event::Cluster));
   for (const Problem* problem : step->problems) {
     if (message.jobs_size() == kIncidentJobsLimit) break;
-    if (problem->uid != 0 && std::ranges::count(message.jobs(), problem->job.name) == 0)
+    if (problem->uid != 0 && !std::ranges::contains(message.jobs(), problem->job.name))
       message.add_jobs(problem->job.name);
   }
   if (step->erases && !incident.job().empty()) message.add_jobs(incident.job());

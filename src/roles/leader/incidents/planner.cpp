@@ -201,8 +201,7 @@ std::optional<IncidentStep> IncidentPlanner::follow_outage(const View& view,
   const alerts::Destination& destination = subject.destination;
   if (!view.ended_outage) return std::nullopt;
   const std::optional<store::OutageAlert>& alert = view.ended_outage->alert;
-  const bool is_accepted =
-      alert && std::ranges::count(alert->accepted_by(), destination.name()) > 0;
+  const bool is_accepted = alert && std::ranges::contains(alert->accepted_by(), destination.name());
   const bool is_new =
       Instant::from_unix(destination.row().created_at().seconds()) > view.ended_outage->since;
   if (!is_accepted &&

@@ -82,7 +82,7 @@ void MemoryCourier::finish(const OutgoingMessage& outgoing, const notify::SendRe
   const std::lock_guard lock(mutex_);
   queue_.finish(outgoing, result, now());
   const std::vector<std::uint64_t> failed = queue_.take_failed(destination);
-  const bool is_given_up = std::ranges::count(failed, id) > 0;
+  const bool is_given_up = std::ranges::contains(failed, id);
   if (!sent) {
     const Message& message = messages_.at(id);
     const Duration pause = kMemoryPolicy.pause_after(outgoing.delivery.tries() + 1, result);

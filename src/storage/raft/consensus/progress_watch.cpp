@@ -23,7 +23,7 @@ void ProgressWatch::update(const Facts& facts, Status* status) {
   update_commit(facts, status);
   update_lag(facts, status);
   std::erase_if(peers_, [status](const auto& peer) {
-    return std::ranges::count(status->followers, peer.first, &Status::Follower::id) == 0;
+    return !std::ranges::contains(status->followers, peer.first, &Status::Follower::id);
   });
   for (Status::Follower& follower : status->followers)
     update_follower(facts.now, *status, &follower);

@@ -53,7 +53,7 @@ Result<Reply> run_audit(const Flags& flags) {
       DK_ASSIGN(const Instant time, read_time_argument(value));
       value = format_rfc3339(time);
     }
-    path += path.find('?') == std::string::npos ? '?' : '&';
+    path += !path.contains('?') ? '?' : '&';
     path.append(filter.name).append("=").append(net::encode_query(value));
   }
   return fetch_list(flags, path);

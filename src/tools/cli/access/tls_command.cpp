@@ -97,7 +97,7 @@ Result<net::CertificateRequest> read_certificate_request(const Flags& flags) {
   }
   if (roles.size() != 1) return usage_error("set exactly one of --server, --agent and --cli");
   const std::string name = flags.has("node-name") ? flags.get("node-name", {}) : host_name();
-  if (name.find('/') != std::string::npos)
+  if (name.contains('/'))
     return usage_error("--node-name must not contain a slash, because it is part of a file name");
   return net::CertificateRequest{{roles.front(), name},
                                  config::read_int(flags.get("days", kCertificateOptions)),

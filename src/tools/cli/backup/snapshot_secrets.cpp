@@ -74,7 +74,7 @@ Result<std::string> check_secrets(const Path& snapshot, const archive::Contents&
   const json::array& ids = array_in(*status, "secret_keys");
   return list_undecryptable(snapshot, text_of(*status, "node"),
                             [&ids](const auto&, const auto& value) {
-                              return std::ranges::count(ids, json::value(value.key_id())) > 0;
+                              return std::ranges::contains(ids, json::value(value.key_id()));
                             });
 }
 
@@ -85,7 +85,7 @@ Result<bool> lacks_authority(const Path& snapshot, const store::KeySet& kit) {
     store::RegisteredNode node;
     if (!row.key.starts_with(state::kNodeRows) || !node.ParseFromString(row.value)) return;
     is_lacking |= !node.authority().empty() &&
-                  std::ranges::count(authorities, node.authority(), &trust::Key::id) == 0;
+                  !std::ranges::contains(authorities, node.authority(), &trust::Key::id);
   }));
   return is_lacking;
 }

@@ -128,7 +128,7 @@ Result<Reply> run_diff(const Flags& flags) {
 
 Result<Reply> run_merge(const Flags& flags) {
   const std::vector<std::string>& names = flags.positional;
-  const auto is_job = [](const std::string& name) { return name.find('/') == std::string::npos; };
+  const auto is_job = [](const std::string& name) { return !name.contains('/'); };
   json::array jobs, objects;
   for (const std::string& name : names) (is_job(name) ? jobs : objects).emplace_back(name);
   json::object request{{"jobs", jobs}};

@@ -214,7 +214,7 @@ Result<Reply> run_status(const Flags& flags) {
 std::string member_address_cell(const json::object& member) {
   const std::string host = text_of(member, "Addr");
   if (host.empty()) return "-";
-  const bool is_ipv6 = host.find(':') != std::string::npos;
+  const bool is_ipv6 = host.contains(':');
   return (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(member, "Port");
 }
 

@@ -29,7 +29,7 @@ Result<void> check_no_other_target(const Found& found, const config::Flags& flag
 Result<void> apply_context_flag(const Found& found, const config::Flags& flags) {
   // `dkron init` has its own flag of this name.
   if (!flags.has("context") ||
-      std::ranges::count(found.inherited, kContextOption.name, &config::Option::name) == 0)
+      !std::ranges::contains(found.inherited, kContextOption.name, &config::Option::name))
     return {};
   DK_TRY(check_no_other_target(found, flags));
   const std::string name = flags.get("context", {});

@@ -90,7 +90,7 @@ bool may_be_in_history(const Found& found, const Flags& flags, const GivenName& 
 
 std::string nearest_names(std::string_view word, std::vector<std::string> candidates,
                           const std::string& prefix) {
-  if (word.size() > kMisspelledLimitBytes || std::ranges::count(candidates, word) > 0) return "";
+  if (word.size() > kMisspelledLimitBytes || std::ranges::contains(candidates, word)) return "";
   std::ranges::sort(candidates);
   const std::size_t tolerated = word.size() <= 4 ? 1 : 2;
   std::size_t best = tolerated + 1;  // The rank of a name that only contains the word.

@@ -135,7 +135,7 @@ Result<bool> name_exists(const Found& found, const Flags& flags, NameKind kind,
             kind == NameKind::Job
                 ? fetch_listed_names(flags, kind, "?id=" + net::encode_query(name))
                 : list_names(found, flags, kind));
-  return std::ranges::count(names, name, &KnownName::name) > 0;
+  return std::ranges::contains(names, name, &KnownName::name);
 }
 
 Command get_entry_command(NameKind kind, std::string summary, const char* operand) {

@@ -148,8 +148,7 @@ Result<void> check_required_operands(const Found& found, const config::Flags& fl
 
 std::string argument_word(const Command& command, std::size_t position) {
   const std::vector<std::string> words = split_nonempty(command.operands.usage, ' ');
-  if (words.empty() || (position >= words.size() && words.back().find("...") == std::string::npos))
-    return "";
+  if (words.empty() || (position >= words.size() && !words.back().contains("..."))) return "";
   std::string word = words[std::min(position, words.size() - 1)];
   std::erase_if(word, [](char c) { return c == '[' || c == ']' || c == '.'; });
   return word;

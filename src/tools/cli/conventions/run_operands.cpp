@@ -12,7 +12,7 @@ namespace {
 void expand_run_flag(config::Flags* flags) {
   const auto id = api::parse_run_id(flags->get("run", {}));
   if (!id || !id->hash.empty()) return;
-  if (!flags->positional.empty() && std::ranges::count(flags->positional, id->job) == 0) return;
+  if (!flags->positional.empty() && !std::ranges::contains(flags->positional, id->job)) return;
   flags->given["run"] = {std::to_string(id->run)};
   flags->positional = {id->job};
 }

@@ -47,7 +47,7 @@ std::vector<std::string> aliases_of(const std::string& path) {
 }
 
 bool is_view(const Found& found) {
-  return std::ranges::count(kViewNames, found.command->name) > 0 || found.is_within("recover diff");
+  return std::ranges::contains(kViewNames, found.command->name) || found.is_within("recover diff");
 }
 
 void add_conventional_flags(Found* found) {

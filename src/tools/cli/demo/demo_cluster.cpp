@@ -176,7 +176,7 @@ Result<void> DemoCluster::launch(DemoNode& node) {
                                                  "TZ",   "TZDIR",  "LD_LIBRARY_PATH", "USER"};
     const bool is_for_sanitizer =
         (kHasAddressSanitizer || kHasThreadSanitizer) && variable.first.ends_with("SAN_OPTIONS");
-    return std::ranges::count(kKept, variable.first) == 0 && !is_for_sanitizer;
+    return !std::ranges::contains(kKept, variable.first) && !is_for_sanitizer;
   });
   DK_ASSIGN(auto tree,
             ProcessTree::start({arguments, environment, home, log_of(node)}, directory_.lease()));

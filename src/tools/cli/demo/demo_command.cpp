@@ -83,7 +83,7 @@ Result<void> run_demo_action(DemoCluster& cluster, const DemoAction& action,
     const auto node = std::ranges::find(cluster.nodes(), name, &DemoNode::name);
     if (node == cluster.nodes().end())
       return invalid(fmt::format("there is no node {}; use {}", name, choices));
-    if (std::ranges::count(nodes, &*node) == 0) nodes.push_back(&*node);
+    if (!std::ranges::contains(nodes, &*node)) nodes.push_back(&*node);
   }
   for (DemoNode* node : nodes) {
     if (const auto done = (cluster.*action.run)(*node); !done)
@@ -95,7 +95,7 @@ Result<void> run_demo_action(DemoCluster& cluster, const DemoAction& action,
 
 Result<void> run_demo_shell(DemoCluster& cluster, const std::string& line,
                             const std::vector<std::string>& words) {
-  if (words[0] == "sudo" && std::ranges::count(words, "dkron") > 0)
+  if (words[0] == "sudo" && std::ranges::contains(words, "dkron"))
     return invalid("with sudo, dkron would use this machine's own node; the demo needs no root");
   if ((words[0] == "cd" || words[0] == "export") && line.find_first_of(";&") == line.npos)
     return invalid("each line runs in a new shell, so write `" + line + " && COMMAND`");
@@ -182,7 +182,7 @@ Result<Reply> run_demo(const Flags& flags) {
 void restrict_at_demo_prompt(Command* root) {
   if (std::getenv(DemoCluster::kPromptVariable) == nullptr) return;
   for (Command& command : root->commands) {
-    if (std::ranges::count(kMachineCommands, command.name) == 0) continue;
+    if (!std::ranges::contains(kMachineCommands, command.name)) continue;
     command.operands.if_missing.clear();
     command.takes = Command::Arguments::Any;
     command.run = [name = command.name](const Flags&) -> Result<Reply> {

@@ -195,7 +195,7 @@ const json::object* find_first_failure(const json::object& run) {
   for (const json::value& value : array_in(run, "steps")) {
     const json::object* step = value.if_object();
     const std::string outcome = step == nullptr ? "" : text_of(*step, "outcome");
-    if (std::ranges::count(kOwnFailures, outcome) > 0) return step;
+    if (std::ranges::contains(kOwnFailures, outcome)) return step;
     if (outcome == "blocked" && blocked == nullptr) blocked = step;
   }
   return blocked;

@@ -195,7 +195,7 @@ Result<ImportSource> open_api(const std::string& address, bool needs_leader) {
 
 bool is_api_address(const std::string& source) {
   std::error_code error;
-  return source.find(':') != std::string::npos && !std::filesystem::exists(source, error);
+  return source.contains(':') && !std::filesystem::exists(source, error);
 }
 
 Result<ImportSource> open_import_source(const std::string& source, bool needs_leader) {

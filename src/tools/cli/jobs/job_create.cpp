@@ -148,7 +148,7 @@ Result<void> add_created_timing(const Flags& flags, Instant now, model::Job* job
 Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   const auto text = [&flags](const char* name) { return flags.get(name, kJobCreateOptions); };
   const std::vector<std::string> parents = list_values(flags, "parent");
-  if (std::ranges::count(parents, "") > 0) return usage_error("--parent must be a job's name");
+  if (std::ranges::contains(parents, "")) return usage_error("--parent must be a job's name");
   if (text("schedule").empty() && parents.empty()) {
     return usage_error(
         "--schedule is required, such as @daily, \"@every 5m\" or @manually, unless you give "

@@ -104,7 +104,7 @@ class JobDescriber {
     out_.add("Owner:", job_.owner);
     const std::string reason = text_of(stored_, "disabled_reason");
     const bool awaits_node = array_in(status_, "running").empty() &&
-                             std::ranges::count(strings_in(stored_, "troubles"), "no_node") > 0;
+                             std::ranges::contains(strings_in(stored_, "troubles"), "no_node");
     out_.add("State:", (awaits_node ? "waiting for a node" : text_of(status_, "state")) +
                            (reason.empty() ? "" : " because " + reason));
     if (job_.disabled && text_of(status_, "state") != "disabled")

@@ -164,11 +164,11 @@ void add_job_activity(const JobActivity& activity, Reply* reply) {
 Result<std::string> status_query(const std::string& status) {
   constexpr auto kResults =
       std::to_array<std::string_view>({"success", "failed", "partially_failed", "untriggered"});
-  if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
+  if (std::ranges::contains(kResults, status)) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
       {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
        "deadline_missed", "no_node", "late", "missed", "owed", "http_error", "held"});
-  if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
+  if (std::ranges::contains(kReasons, status)) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
   if (status == "enabled") return "&disabled=false";

@@ -78,7 +78,7 @@ std::string job_status_text(const json::object& status, Instant now) {
       &text, "State:", text_of(status, "state") + (reason.empty() ? "" : " because " + reason));
   add_status_line(&text, "Held:", hold_summary(job));
   add_status_line(&text, "Attention:", job_attention(job));
-  if (std::ranges::count(array_in(job, "troubles"), json::value("owed")) > 0)
+  if (std::ranges::contains(array_in(job, "troubles"), json::value("owed")))
     add_status_line(&text, "Owed:", "see dkron owed " + text_of(job, "name"));
   if (const std::string run = text_of(job, "failed_pipeline_run"); !run.empty())
     add_status_line(&text, "See:", "dkron pipeline show " + text_of(job, "name") + " " + run);

@@ -251,7 +251,7 @@ Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
                  : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition);
   DK_ASSIGN(std::string warning, warning_of_write(response));
   for (const auto& [name, value] : response->headers) {
-    if (net::is_same_header(name, "X-Dkron-Notice") && std::ranges::count(step.notices, value) == 0)
+    if (net::is_same_header(name, "X-Dkron-Notice") && !std::ranges::contains(step.notices, value))
       notices_[value].push_back(step.name);
   }
   return warning;

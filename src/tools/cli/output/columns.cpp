@@ -16,7 +16,7 @@ namespace {
 
 std::string format_field(const json::value& row, std::string_view path,
                          Column::FieldFormat format) {
-  DK_ASSERT(path.find(' ') == std::string_view::npos);
+  DK_ASSERT(!path.contains(' '));
   const std::size_t slash = path.rfind('/');
   if (slash == std::string_view::npos) return format(row.get_object(), path);
   json::error_code missing;
@@ -59,7 +59,7 @@ std::string table_text(const Table& table, const json::array& rows,
   std::vector<std::vector<std::string>> lines;
   for (const Column& column : table.columns) {
     if (column.shown == Column::Shown::OnRequest &&
-        std::ranges::count(extra_columns, column.title) == 0)
+        !std::ranges::contains(extra_columns, column.title))
       continue;
     std::vector<std::string> cells;
     for (const json::value& row : rows) {

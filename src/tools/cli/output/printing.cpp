@@ -49,7 +49,7 @@ std::string data_text(const Flags& flags, const Reply& reply) {
 }
 
 const Table* table_of(const Output& output, const Reply& reply) {
-  DK_ASSERT(reply.table == nullptr || std::ranges::count(output.tables, reply.table) > 0);
+  DK_ASSERT(reply.table == nullptr || std::ranges::contains(output.tables, reply.table));
   if (reply.table != nullptr || output.kind != Output::Kind::List) return reply.table;
   return output.tables.front();
 }
@@ -91,7 +91,7 @@ std::optional<Option> format_option_of(const Command& command) {
 }
 
 Result<void> check_format(const Command& command, const Flags& flags) {
-  if (!flags.has("format") || std::ranges::count(formats_of(command), flags.get("format", {})) > 0)
+  if (!flags.has("format") || std::ranges::contains(formats_of(command), flags.get("format", {})))
     return {};
   switch (command.output.kind) {
     case Output::Kind::List:

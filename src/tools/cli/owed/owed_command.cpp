@@ -279,7 +279,7 @@ Result<int> await_owed_work(const ApiClient& client, json::object selection,
     entries = planned_entries(*entries, plan);
     if (std::cmp_equal(std::ranges::count(*entries, "owed", state_of), entries->size()))
       return report_end_of_wait(*entries, fetch_dismissals(client, plan));
-    if (std::ranges::count(*entries, "running", state_of) > 0) explains_at = Duration::max();
+    if (std::ranges::contains(*entries, "running", state_of)) explains_at = Duration::max();
     if (answered_at < explains_at) continue;
     explains_at = Duration::max();
     print_notes("note: ",

@@ -42,7 +42,7 @@ Result<std::string> read_hidden_line() {
 }  // namespace
 
 Result<std::string> secret_from_text(std::string text) {
-  if (text.find('\0') != std::string::npos || find_invalid_utf8(text))
+  if (text.contains('\0') || find_invalid_utf8(text))
     return invalid("the value is not UTF-8 text; use --raw to store it byte for byte");
   if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
   if (!text.empty() && text.find('\n') == text.size() - 1)

@@ -28,7 +28,7 @@ Result<void> check_same_cluster(const trust::CredentialStore& store,
   if (!state || !trust::holds_keys(state->identity())) return {};
   DK_ASSIGN(const auto own, store.load());
   if (own.is_removed() ||
-      std::ranges::count(state->keys().keys(), token.authority, &trust::Key::id) > 0)
+      std::ranges::contains(state->keys().keys(), token.authority, &trust::Key::id))
     return {};
   return fail(ErrorCode::Conflict,
               "this server already belongs to a cluster, and does not know the token's CA. To "

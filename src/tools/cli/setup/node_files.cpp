@@ -88,7 +88,7 @@ Result<void> check_config_text(const std::string& text) {
 
 // A directory need not exist yet.
 Result<void> check_backup_location(const std::string& location) {
-  if (location.empty() || location.find("://") != std::string::npos)
+  if (location.empty() || location.contains("://"))
     return config::parse_s3_url(location).transform([](const config::S3Location&) {});
   std::error_code ignored;
   Path existing = location;
@@ -118,7 +118,7 @@ std::vector<Option> setup_options(std::vector<Option> own) {
        {"no-start", Type::Bool, "", "Do not start the systemd service"},
        {"node-name", Type::String, "", "Unique name of this node. Defaults to the host name."}});
   for (const Option& option : config::agent_options()) {
-    if (std::ranges::count(kCopiedSettings, option.name) > 0 || option.name == "http-allowed-hosts")
+    if (std::ranges::contains(kCopiedSettings, option.name) || option.name == "http-allowed-hosts")
       own.push_back(option);
   }
   return own;
@@ -126,9 +126,7 @@ std::vector<Option> setup_options(std::vector<Option> own) {
 
 std::string backup_location(const Flags& flags) {
   const std::string location = given_value(flags, "backup");
-  return location.empty() || location.find("://") != std::string::npos
-             ? location
-             : absolute_path(location).string();
+  return location.empty() || location.contains("://") ? location : absolute_path(location).string();
 }
 
 std::string given_value(const Flags& flags, std::string_view name) {
@@ -165,7 +163,7 @@ Result<NodeFiles> NodeFiles::from(const Flags& flags) {
 bool NodeFiles::has_config() const {
   const auto text = read_file(config_file(), config::kFileLimitBytes);
   if (!text) return is_present(config_file());
-  return std::ranges::count(kPackagedConfigHashes, net::sha256_hex(*text)) == 0;
+  return !std::ranges::contains(kPackagedConfigHashes, net::sha256_hex(*text));
 }
 
 Result<UniqueFd> NodeFiles::lock() const {

@@ -62,7 +62,7 @@ class CredentialsClient {
     if (client_.ask("GET", "/health/live", {}, ApiClient::kProbeTimeout)) {
       trusted_ = authorities;
     } else {
-      if (trusted_.find(authorities) == std::string::npos) trusted_ += "\n" + authorities;
+      if (!trusted_.contains(authorities)) trusted_ += "\n" + authorities;
       DK_TRY(write_file(file, trusted_));
     }
     if (context_ca_file(current_context_name()).value_or(Path()) != given_file_) return {};

@@ -41,7 +41,7 @@ std::optional<std::string> Conversion::decode(const InputFile& file) {
     add_error({file.name, 1}, decoded.error().message);
     return std::nullopt;
   }
-  if (decoded->find('\n') == std::string::npos) {
+  if (!decoded->contains('\n')) {
     std::string text = *decoded;
     std::ranges::replace(text, '\r', '\n');
     return text;

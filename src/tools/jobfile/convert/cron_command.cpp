@@ -100,8 +100,8 @@ std::string name_from_command(std::string command) {
   for (const std::string_view part : split_at(command, ';')) {
     for (const std::string_view word : go::fields(part)) {
       std::string program = Path(word).stem().string();
-      if (std::ranges::count(kPreparations, program) > 0) break;
-      if (std::ranges::count(kWrappers, program) == 0 && word.find('=') == word.npos &&
+      if (std::ranges::contains(kPreparations, program)) break;
+      if (!std::ranges::contains(kWrappers, program) && word.find('=') == word.npos &&
           word[0] != '-' && !go::is_digit(word[0]))
         return program;
     }

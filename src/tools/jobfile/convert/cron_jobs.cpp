@@ -240,7 +240,7 @@ void CronJobReader::warn_about_others(const codec::Node* map,
                                       std::initializer_list<std::string_view> known) {
   if (map == nullptr) return;
   for (const codec::Node& field : map->children) {
-    if (std::ranges::count(known, field.key) == 0)
+    if (!std::ranges::contains(known, field.key))
       conversion_->add_warning(source_of(field), go::quote(field.key) + " is not converted");
   }
 }

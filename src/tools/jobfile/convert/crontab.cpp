@@ -180,7 +180,7 @@ void CrontabReader::set_variable(const Source& source, const std::string& name,
     common_.jitter = minutes(std::min(delay.value_or(0), 24 * 60 + 1));
     if (!delay)
       conversion_->add_warning(source, "RANDOM_DELAY is ignored: " + delay.error().message);
-  } else if (std::ranges::count(kMailSettings, name) > 0) {
+  } else if (std::ranges::contains(kMailSettings, name)) {
     conversion_->add_warning(source, name + " is not converted; the servers' mail settings apply");
   } else {
     if (name == "TZ" && common_.timezone.empty() && conversion_->options().timezone.empty()) {

@@ -61,7 +61,7 @@ ServiceScript::ServiceScript(const ServiceSteps& service, Conversion* conversion
     : service_(service),
       conversion_(conversion),
       has_environment_file_(
-          std::ranges::count(service.settings, "EnvironmentFile", &UnitSetting::key) > 0) {
+          std::ranges::contains(service.settings, "EnvironmentFile", &UnitSetting::key)) {
   for (const auto& [name, value] : service.env) {
     if (value.find_first_of("\"'\\") == value.npos) continue;
     quoted_variables_.insert(name);

@@ -233,7 +233,7 @@ Result<bool> TimerReader::read_service_setting(const UnitSetting& setting) {
   if ((key == "RootDirectory" || key == "RootImage") && !setting.value.empty())
     return invalid("a job cannot run in another root directory; use the docker executor");
   if (key == "SuccessExitStatus") return read_success_codes(setting.value);
-  const bool is_command = std::ranges::count(kCommandKeys, key) > 0;
+  const bool is_command = std::ranges::contains(kCommandKeys, key);
   if (!is_command && key != "Environment" && key != "User" && key != "Group" &&
       key != "WorkingDirectory")
     return false;

@@ -143,7 +143,7 @@ double seconds_of_unit(std::string_view unit) {
       {"weeks week w", 604'800},   {"months month M", 2'629'800},
       {"years year y", 31'557'600}};
   for (const auto& [names, length] : kUnits) {
-    if (std::ranges::count(go::fields(names), unit) > 0) return length;
+    if (std::ranges::contains(go::fields(names), unit)) return length;
   }
   return unit.empty() ? 1 : 0;
 }
