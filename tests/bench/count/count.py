@@ -24,7 +24,7 @@ TOO_SLOW_FOR_THE_TEST = {"production"}
 
 
 def find_toolchain(program):
-    """Such as "x86_64 gcc 12". A program from clang also has objects from GCC."""
+    """Such as "x86_64 gcc 16". A program from clang also has objects from GCC."""
     comments = subprocess.run(["readelf", "-p", ".comment", program], capture_output=True, text=True, check=True).stdout
     clang = re.search(r"clang version (\d+)", comments)
     gcc = max(map(int, re.findall(r"GCC: \(.*\) (\d+)", comments)))
