@@ -13,6 +13,14 @@
 #include "lib/base/text/numbers.h"
 
 namespace dkron::agent {
+namespace {
+
+void warn_of_missing_note(const Error& error) {
+  log::warning("agent: Cannot write to rescue-dir, so an empty start would go unnoticed",
+               {{"error", error}});
+}
+
+}  // namespace
 
 ServerRescue::ServerRescue(Core& core)
     : core_(core), empty_mark_(absolute_path(core.config().data_dir) / "started-empty") {
@@ -84,10 +92,8 @@ void ServerRescue::on_applied(const server::Replica& replica, bool is_restored) 
   }
   if (has_recorded_ || replica.index().size() == 0) return;
   has_recorded_ = core_.workers().try_post([directory = directories_.front(), cluster] {
-    if (const auto recorded = directory.record_cluster(cluster); !recorded) {
-      log::warning("agent: Cannot write to rescue-dir, so an empty start would go unnoticed",
-                   {{"error", recorded.error()}});
-    }
+    if (const auto recorded = directory.record_cluster(cluster); !recorded)
+      warn_of_missing_note(recorded.error());
   });
 }
 
@@ -126,7 +132,8 @@ void ServerRescue::save_and_exit(server::Replica& replica) const {
   for (const RescueDirectory& directory : directories_) {
     if (meta.cluster_id == 0) break;  // It has never had a state.
     const auto recorded = has_jobs ? directory.record_cluster(meta.cluster_id) : Result<void>();
-    const auto saved = recorded.and_then([&] { return directory.save(*state, meta); });
+    if (!recorded) warn_of_missing_note(recorded.error());
+    const auto saved = directory.save(*state, meta);
     if (!saved) {
       log::error("agent: Could not save the state", {{"error", saved.error()}});
       continue;
@@ -135,7 +142,7 @@ void ServerRescue::save_and_exit(server::Replica& replica) const {
         "agent: Saved the state. If no other server has it, stop this one and use `dkron snapshot "
         "restore --as-new-cluster`",
         {{"file", saved->string()}});
-    if (!directory.is_in_memory()) break;
+    if (recorded && !directory.is_in_memory()) break;
   }
   log::fatal("agent: Exiting, because the data directory is lost");
   ::_exit(1);

@@ -66,18 +66,40 @@ Result<void> write_all(int fd, std::string_view content, const Path& path_for_er
 
 namespace {
 
-Result<void> write_new(const Path& path, std::string_view content, unsigned mode, bool is_synced) {
-  auto fd = open_file(path, O_WRONLY | O_CREAT | O_TRUNC, mode);
-  if (!fd) return fail(fd.error());
-  if (auto written = write_all(fd->get(), content, path); !written) return written;
-  if (is_synced && ::fsync(fd->get()) != 0) return fail_errno(path.string(), errno);
+// Writers of one path share the name of their draft, so that crashes leave at most one behind. They
+// take turns, except on a file system that has no locks.
+Result<UniqueFd> open_draft(const Path& path, unsigned mode) {
+  for (;;) {
+    auto fd = open_file(path, O_WRONLY | O_CREAT, mode);
+    if (!fd) return fd;
+    while (::flock(fd->get(), LOCK_EX) != 0) {
+      if (errno != EINTR) return fd;
+    }
+    struct stat opened{};
+    struct stat named{};
+    if (::fstat(fd->get(), &opened) != 0) return fail_errno(path.string(), errno);
+    if (::stat(path.c_str(), &named) != 0) {
+      if (errno != ENOENT) return fail_errno(path.string(), errno);
+    } else if (named.st_ino == opened.st_ino) {
+      return fd;
+    }
+    // The writer before this one has renamed the file.
+  }
+}
+
+Result<void> fill_draft(int fd, const Path& path, std::string_view content, bool is_synced) {
+  if (::ftruncate(fd, 0) != 0) return fail_errno(path.string(), errno);
+  if (auto written = write_all(fd, content, path); !written) return written;
+  if (is_synced && ::fsync(fd) != 0) return fail_errno(path.string(), errno);
   return {};
 }
 
 Result<void> replace_file(const Path& path, std::string_view content, unsigned mode,
                           bool is_synced) {
   const Path temporary = path.string() + ".tmp";
-  auto written = write_new(temporary, content, mode, is_synced);
+  const auto draft = open_draft(temporary, mode);
+  if (!draft) return fail(draft.error());
+  auto written = fill_draft(draft->get(), temporary, content, is_synced);
   if (written && ::rename(temporary.c_str(), path.c_str()) != 0)
     written = fail_errno(path.string(), errno);
   if (!written) {

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <thread>
+
 namespace dkron {
 namespace {
 
@@ -29,6 +31,26 @@ TEST_F(FileTest, leaves_nothing_behind_when_it_cannot_replace) {
   ASSERT_TRUE(make_directories(directory_ / "taken/x"));
   EXPECT_FALSE(write_file_durably(directory_ / "taken", "one"));
   EXPECT_FALSE(std::filesystem::exists(directory_ / "taken.tmp"));
+}
+
+TEST_F(FileTest, concurrent_writers_all_succeed_and_leave_one_whole_content) {
+  const Path path = directory_ / "shared";
+  const auto keep_writing = [&path](char letter) {
+    for (int round = 0; round < 500; ++round) {
+      ASSERT_TRUE(write_file(path, std::string(1000, letter)));
+      const std::string content = read_file(path, 1000).value_or("");
+      ASSERT_TRUE(content == std::string(1000, 'a') || content == std::string(1000, 'b'));
+    }
+  };
+  const std::jthread other(keep_writing, 'a');
+  keep_writing('b');
+}
+
+TEST_F(FileTest, the_draft_of_a_crashed_writer_is_replaced) {
+  ASSERT_TRUE(append_to_file(directory_ / "a.tmp", "a longer draft"));
+  ASSERT_TRUE(write_file(directory_ / "a", "new"));
+  EXPECT_EQ(*read_file(directory_ / "a", 100), "new");
+  EXPECT_FALSE(std::filesystem::exists(directory_ / "a.tmp"));
 }
 
 TEST_F(FileTest, a_second_lock_is_refused) {

@@ -120,6 +120,17 @@ class LostServerData(ServerTest):
         self.assertTrue((state / saved_snapshot(server).relative_to("/var/lib")).exists())
         server.start().wait_log("level=error.*started with an empty data directory")
 
+    def test_the_snapshot_is_saved_although_the_note_beside_it_cannot_be_written(self):
+        server = self.server(arguments=["--rescue-dir=kept"]).start()
+        server.set_job("kept")
+        note, = eventually(lambda: list(server.directory.glob("kept/*.cluster")), "the note is written")
+        note.unlink()
+        (note / "obstacle").mkdir(parents=True)
+        shutil.rmtree(server.directory / "data", ignore_errors=True)  # The server is changing its files.
+        self.assertEqual(server.wait_exit(), 1)
+        self.assertEqual(saved_snapshot(server).parent, note.parent)
+        server.start().wait_log("level=error.*started with an empty data directory")
+
     def test_the_directory_that_replaced_it_is_not_touched(self):
         server = self.server().start()
         server.set_job("old")
