@@ -27,9 +27,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=1048576>)
 endif()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-  # -O2 implies both, and GCC refuses a precompiled header whose settings differ.
-  add_compile_options(-munroll-only-small-loops -mvzeroupper)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # -O2 implies these, and GCC refuses a precompiled header whose settings differ.
+  set(implied_on_x86_64 -munroll-only-small-loops -mvzeroupper)
+  set(implied_on_aarch64 -mearly-ra=all)
+  add_compile_options(${implied_on_${CMAKE_SYSTEM_PROCESSOR}})
 endif()
 
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")

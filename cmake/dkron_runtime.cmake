@@ -6,12 +6,15 @@ set(DKRON_RUNTIME_LIBRARIES "")
 file(MAKE_DIRECTORY ${DKRON_RUNTIME_DIRECTORY})
 find_program(DKRON_PATCHELF patchelf REQUIRED)
 separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}")
+# By the name that the linker looks for: the system's own library may come first under the name that is loaded.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -print-file-name=libstdc++.so
+  OUTPUT_VARIABLE linked OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+if(NOT IS_ABSOLUTE "${linked}")
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} cannot find its libstdc++")
+endif()
+file(REAL_PATH ${linked} linked)
 foreach(name libstdc++.so.6 libgcc_s.so.1)
-  execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -print-file-name=${name}
-    OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  if(NOT IS_ABSOLUTE "${library}")
-    message(FATAL_ERROR "${CMAKE_CXX_COMPILER} cannot find its ${name}")
-  endif()
+  cmake_path(REPLACE_FILENAME linked ${name} OUTPUT_VARIABLE library)
   set(copy ${DKRON_RUNTIME_DIRECTORY}/${name})
   execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded -o ${copy}.new ${library} COMMAND_ERROR_IS_FATAL ANY)
   # A search path that is relative to the compiler would lead out of the packages.
