@@ -82,6 +82,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(dkron_warnings INTERFACE -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
   # It loses track of an empty optional or variant that is moved.
   target_compile_options(dkron_warnings INTERFACE -Wno-maybe-uninitialized)
+else()
+  # DK_TRY and DK_ASSIGN use __COUNTER__, and libstdc++ asks to unroll loops that the fuzzer instruments.
+  target_compile_options(dkron_warnings INTERFACE -Wno-c2y-extensions -Wno-pass-failed)
 endif()
 
 if(DKRON_SANITIZE STREQUAL "address")
