@@ -1,5 +1,11 @@
 // TOML, through toml++.
+// Malformed input violates some of its assertions, and is refused afterwards. They must neither
+// abort nor, as they do under NDEBUG, become assumptions of the optimizer.
+#pragma push_macro("NDEBUG")
+#undef NDEBUG
+#define TOML_ASSERT(expression) static_assert(true)
 #include <toml++/toml.h>
+#pragma pop_macro("NDEBUG")
 
 #include <algorithm>
 #include <sstream>
