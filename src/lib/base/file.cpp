@@ -98,8 +98,8 @@ Result<void> replace_file(const Path& path, std::string_view content, unsigned m
                           bool is_synced) {
   const Path temporary = path.string() + ".tmp";
   const auto draft = open_draft(temporary, mode);
-  if (!draft) return fail(draft.error());
-  auto written = fill_draft(draft->get(), temporary, content, is_synced);
+  auto written = draft.and_then(
+      [&](const UniqueFd& fd) { return fill_draft(fd.get(), temporary, content, is_synced); });
   if (written && ::rename(temporary.c_str(), path.c_str()) != 0)
     written = fail_errno(path.string(), errno);
   if (!written) {

@@ -53,6 +53,12 @@ TEST_F(FileTest, the_draft_of_a_crashed_writer_is_replaced) {
   EXPECT_FALSE(std::filesystem::exists(directory_ / "a.tmp"));
 }
 
+TEST_F(FileTest, a_draft_that_cannot_be_opened_fails_only_one_write) {
+  std::filesystem::create_symlink("missing/file", directory_ / "a.tmp");
+  EXPECT_FALSE(write_file(directory_ / "a", "one"));
+  EXPECT_TRUE(write_file(directory_ / "a", "two"));
+}
+
 TEST_F(FileTest, a_second_lock_is_refused) {
   auto first = lock_file(directory_ / "LOCK");
   ASSERT_TRUE(first);
