@@ -9,6 +9,7 @@
 #include "core/state/definitions/max_wait.h"
 #include "core/state/definitions/node_wait.h"
 #include "core/state/runs/gaps.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
 #include "domain/model/rows.h"
@@ -30,8 +31,18 @@ bool update_mark(const StartReport& report, Row* row) {
   return lost == 1;
 }
 
-// Whether a backfill, a resume or a replay has run the time, may have run it, or is about to.
+Result<bool> is_dismissed_time(Txn& txn, std::uint64_t uid, Instant time) {
+  constexpr ClusterVersion kDismissedRestartVersion = 11;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto notes, read_ledger_notes(txn.batch(), uid));
+  return version >= kDismissedRestartVersion && find_dismissal(notes, time, time) != nullptr;
+}
+
+// Whether a user has dismissed the time, or a backfill, a resume or a replay has run it, may have
+// run it, or is about to.
 Result<bool> is_taken_care_of(Txn& txn, std::uint64_t uid, Instant time) {
+  DK_ASSIGN(const bool is_dismissed, is_dismissed_time(txn, uid, time));
+  if (is_dismissed) return true;
   DK_ASSIGN(const auto backfilled,
             txn.find<store::BackfilledRun>(store::keys::backfilled(uid, time)));
   if (backfilled && (work_of(*backfilled) != Work::NotStarted || !backfilled->has_no_start()))

@@ -5,6 +5,8 @@
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
+#include "owed.pb.h"
+#include "reports.pb.h"
 
 namespace dkron::state::testing_support {
 namespace {
@@ -374,6 +376,33 @@ TEST_F(LostTimes, a_canceled_run_is_not_started_again) {
   prove();
   EXPECT_FALSE(take_turn());
   EXPECT_EQ(verdict(), "missed");
+}
+
+TEST_F(LostTimes, a_time_that_is_dismissed_as_owed_work_is_not_started_again) {
+  lose();
+  store::ChangeOwedCommand dismissal;
+  dismissal.set_uid(uid());
+  dismissal.set_action(store::ChangeOwedCommand::DISMISS);
+  dismissal.add_ranges()->set_last(INT64_MAX);
+  ASSERT_EQ(bench_.apply(Kind::ChangeOwed, dismissal).code, ErrorCode::Ok);
+  ASSERT_FALSE(bench_.state("a").has_owed());
+  prove();
+  EXPECT_FALSE(take_turn());
+  EXPECT_FALSE(bench_.state("a").has_owed());
+}
+
+TEST_F(LostTimes, a_time_that_a_catch_up_has_dismissed_is_not_owed_when_it_is_too_late) {
+  lose();
+  store::DismissTimesCommand command;
+  command.set_uid(uid());
+  auto& dismissal = *command.add_dismissals();
+  model::set_time(dismissal.mutable_first(), at(kStart + 10));
+  *dismissal.mutable_last() = dismissal.first();
+  ASSERT_EQ(bench_.apply(Kind::DismissTimes, command).code, ErrorCode::Ok);
+  now_ = 8'000;
+  prove();
+  EXPECT_THAT(bench_.changes_of<InstantsSkipped>(), testing::IsEmpty());
+  EXPECT_FALSE(bench_.state("a").has_owed());
 }
 
 TEST_F(LostTimes, a_changed_schedule_prevents_the_restart) {
