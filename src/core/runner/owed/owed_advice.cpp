@@ -37,6 +37,22 @@ Result<bool> may_be_long_repair(const store::Reader& reader, const store::OpenGr
   return age <= kShortestLimit || age / 3 <= longest;
 }
 
+// What a user must undo before a free slot can end the wait.
+Result<OwedObstacle> find_stop_of_wait(const store::Reader& reader, const state::FoundJob& job,
+                                       const store::OpenGroup& run, const store::Target& waiting,
+                                       Instant now) {
+  DK_ASSIGN(const state::Verdict verdict,
+            state::may_take_slot(reader, job.definition, job.state, run, waiting, now));
+  if (verdict.action != state::Verdict::Action::Wait) return std::nullopt;
+  switch (verdict.reason) {
+    case store::LedgerRow::HELD: return OwedAdvice{AdvisedAction::Release, job.state.name()};
+    case store::LedgerRow::PAUSED: return OwedAdvice{AdvisedAction::ResumeScheduler};
+    case store::LedgerRow::POOL_PAUSED:
+      return OwedAdvice{AdvisedAction::ResumePool, waiting.pool()};
+    default: return std::nullopt;
+  }
+}
+
 // Of one run of the job, or of its oldest one if `id` is 0.
 Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t uid, std::int64_t id,
                                     Instant now) {
@@ -49,11 +65,9 @@ Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t u
       }));
   DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
   if (!run || !job) return std::nullopt;
-  if (std::ranges::any_of(run->targets(), &store::Target::has_waiting_since)) {
-    DK_ASSIGN(const auto pool, state::find_pool(reader, job->definition.pool()));
-    if (!pool || !pool->has_pause()) return std::nullopt;
-    return OwedAdvice{AdvisedAction::ResumePool, pool->name()};
-  }
+  const auto waiting =
+      std::ranges::find(run->targets(), store::Target::WAITING, &store::Target::phase);
+  if (waiting != run->targets().end()) return find_stop_of_wait(reader, *job, *run, *waiting, now);
   const auto is_ending = [](const store::Target& target) {
     return target.phase() == store::Target::FINAL || !target.canceled_by().empty();
   };

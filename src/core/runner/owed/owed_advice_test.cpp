@@ -73,6 +73,20 @@ TEST_F(AdviceOnOwed, names_the_hold_that_keeps_a_backfill_from_running_the_time)
   EXPECT_EQ(advice().action, Action::Release);
 }
 
+TEST_F(AdviceOnOwed, names_what_keeps_a_repair_from_taking_a_slot) {
+  fill_pool();
+  each("pool: 'p'");
+  pass_on_hold(11);
+  finish_owed();
+  ASSERT_EQ(open_runs("a").size(), 1U);
+  EXPECT_EQ(advice().action, Action::Wait);
+  hold("a");
+  EXPECT_EQ(advice().action, Action::Release);
+  release("a");
+  pause();
+  EXPECT_EQ(advice().action, Action::ResumeScheduler);
+}
+
 TEST_F(AdviceOnOwed, lets_a_job_that_has_never_succeeded_finish_a_time) {
   each();
   pass_on_hold(11);
