@@ -441,5 +441,39 @@ TEST_F(OwedAfterUpgrade, is_no_time_that_a_backfill_has_finished) {
   EXPECT_EQ(owed(), "");
 }
 
+using HeldStep = testing_support::OwedFixture;
+
+TEST_F(HeldStep, of_a_backfill_does_not_keep_waiting_for_a_slot) {
+  fill_pool();
+  each("max_active_runs: 1");
+  step("b", "a", "pool: 'p'");
+  step("c", "b", "on_parent: 'failure'");
+  backfill_time(-10, "include_dependents: true");
+  end("a");
+  hold("b");
+  EXPECT_EQ(outcome("b") + " " + outcome("c"), "SKIPPED NOT_NEEDED");
+  ASSERT_EQ(owed(), "-10+1 missed");
+  EXPECT_EQ(entries().at(0).reason(), store::LedgerRow::HELD);
+  EXPECT_EQ(bench_.state("b").execution_count() + bench_.state("b").ledger_rows(), 0U);
+  release("b");
+  end("x");
+  change_owed("action: FINISH", -10);
+  pass_second();
+  end("b");
+  EXPECT_EQ(started(), "xab");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(HeldStep, that_is_canceled_at_the_same_time_counts_as_canceled) {
+  fill_pool();
+  each();
+  step("b", "a", "pool: 'p'");
+  backfill_time(-10, "include_dependents: true");
+  end("a");
+  commit<store::CancelPipelineCommand>(state::Kind::CancelPipeline, root_text(0));
+  hold("b");
+  EXPECT_EQ(outcome("b"), "CANCELED");
+}
+
 }  // namespace
 }  // namespace dkron::runner

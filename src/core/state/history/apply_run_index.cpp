@@ -162,8 +162,7 @@ Result<void> index_times(Txn& txn, std::uint64_t uid, const std::string& job,
 
 Result<void> index_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
-  // skip_waiting_run() has indexed a run that never got a slot.
-  if (run.is_reopened() || (run.is_replaced() && is_automatic(run) && is_unstarted(run))) return {};
+  if (run.is_reopened() || was_skipped(run)) return {};  // A skip has its own row.
   store::RunSummary summary = summarize_run(ended.definition.name(), run, ended.end);
   summary.set_reason(ended.reason);
   index_run(txn, std::move(summary));

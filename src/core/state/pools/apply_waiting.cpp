@@ -21,6 +21,7 @@ namespace {
 
 using store::LedgerRow;
 
+constexpr ClusterVersion kHeldStepsVersion = 11;
 constexpr Duration kLateStart = seconds(5);  // As scheduler::kOnTime.
 
 void close_ledger_wait(LedgerRow::Reason reason, Instant now, LedgerRow* row) {
@@ -43,6 +44,15 @@ Result<void> record_never_started(Txn& txn, const store::OpenGroup& run, LedgerR
   });
 }
 
+// For a run that is skipped; see was_skipped().
+void end_waits(Txn& txn, store::OpenGroup* run) {
+  for (store::Target& target : *run->mutable_targets()) {
+    txn.publish(WaitEnded{run->uid(), run->group(), target.node()});
+    target.set_phase(store::Target::FINAL);
+  }
+  run->set_is_replaced(true);
+}
+
 // One EndWait command, and the rows that it is about.
 struct EndingWait {
   Txn& txn;
@@ -61,6 +71,10 @@ struct EndingWait {
 
   Result<Outcome> skip(const Verdict& verdict) {
     const LedgerRow::Reason reason = verdict.reason;
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (reason == LedgerRow::HELD && is_backfill_step(run) && version >= kHeldStepsVersion &&
+        std::ranges::all_of(run.targets(), &std::string::empty, &store::Target::canceled_by))
+      return skip_backfill_step(reason);
     if (!is_automatic(run) && !may_have_run(reason))
       return drop(reason, "the run did not start: " + std::string(verdict.cause));
     if (!is_automatic(run) || !is_unstarted(run)) {
@@ -72,6 +86,15 @@ struct EndingWait {
       *state.mutable_last_missed() = run.scheduled_at();
     if (is_past_deadline(reason)) remember_missed(run.scheduled_at(), &state);
     DK_TRY(skip_waiting_run(txn, reason, now, &run, &state));
+    DK_TRY(close_group(txn, definition, run, &state));
+    return Outcome{};
+  }
+
+  // As at its launch, it gets neither an execution nor a ledger row.
+  Result<Outcome> skip_backfill_step(LedgerRow::Reason reason) {
+    DK_ASSERT(is_unstarted(run));
+    end_waits(txn, &run);
+    DK_TRY(skip_step(txn, root_of(run), state.name(), reason, now));
     DK_TRY(close_group(txn, definition, run, &state));
     return Outcome{};
   }
@@ -172,11 +195,7 @@ struct EndingWait {
 
 Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
                               store::OpenGroup* run, store::JobState* state) {
-  for (store::Target& target : *run->mutable_targets()) {
-    txn.publish(WaitEnded{run->uid(), run->group(), target.node()});
-    target.set_phase(store::Target::FINAL);
-  }
-  run->set_is_replaced(true);
+  end_waits(txn, run);
   DK_ASSIGN(const bool is_child, records_skipped_steps(txn, *state));
   if (run->kind() == store::OpenGroup::DEPENDENT && is_child) {
     store::Time recorded_at;

@@ -14,7 +14,8 @@ RunKind first_attempt_kind(const store::OpenGroup& run) {
   switch (run.kind()) {
     case store::OpenGroup::MANUAL: return RunKind::Manual;
     case store::OpenGroup::DEPENDENT: return RunKind::Dependent;
-    case store::OpenGroup::BACKFILL: return RunKind::Backfill;
+    case store::OpenGroup::BACKFILL:
+      return is_backfill_step(run) ? RunKind::BackfillStep : RunKind::Backfill;
     default: return RunKind::Scheduled;
   }
 }
@@ -45,6 +46,19 @@ bool yields_to_regular_runs(const store::OpenGroup& run) {
 
 bool is_step(const store::OpenGroup& run) {
   return run.has_step() && !run.step().is_detached();
+}
+
+bool is_backfill_step(const store::OpenGroup& run) {
+  return run.kind() == store::OpenGroup::BACKFILL && is_step(run) &&
+         root_of(run).uid() != run.uid();
+}
+
+bool was_skipped(const store::OpenGroup& run) {
+  if (!run.is_replaced() || !is_unstarted(run)) return false;
+  // A newer run cancels a step of a backfill when it replaces it.
+  const auto is_canceled = [](const store::Target& one) { return !one.canceled_by().empty(); };
+  return is_automatic(run) ||
+         (is_backfill_step(run) && std::ranges::none_of(run.targets(), is_canceled));
 }
 
 store::Root root_of(const store::OpenGroup& run) {

@@ -21,6 +21,10 @@ bool is_unstarted(const store::OpenGroup& run);
 bool yields_to_regular_runs(const store::OpenGroup& run);
 // Whether it belongs to a stored pipeline run.
 bool is_step(const store::OpenGroup& run);
+// Whether it is a step below the root of a backfill's pipeline run.
+bool is_backfill_step(const store::OpenGroup& run);
+// For a run that has ended: whether it was skipped while it waited for its first slot.
+bool was_skipped(const store::OpenGroup& run);
 // The first run in the chain of parents, which may be this one.
 store::Root root_of(const store::OpenGroup& run);
 store::RunSummary::Outcome outcome_of(const store::OpenGroup& run);

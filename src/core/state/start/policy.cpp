@@ -122,6 +122,11 @@ bool is_within_hold(const StartFacts& facts, const StartRequest& run) {
   return facts.job.is_on_hold(time) && !run.has_started;
 }
 
+// It would keep its pipeline run open, and unlisted as owed work, for the whole hold.
+bool is_held_backfill_step(const StartFacts& facts, const StartRequest& run) {
+  return run.kind == RunKind::BackfillStep && is_within_hold(facts, run);
+}
+
 template <NeedsState State>
 bool has_needs_in(const StartFacts&, const StartRequest& run) {
   return run.needs == State;
@@ -258,6 +263,9 @@ constexpr std::array kObstacles{
              "the job to be released from its hold",
         {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kWait,   kGo},
         {kGo,      kGo,     kGo,      kGo,     kWait10}},
+    Obstacle{is_held_backfill_step, LedgerRow::HELD, "it is on hold", "",
+        {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kSkip11}},
     Obstacle{blocks_others_in_hold, LedgerRow::HELD,
              "the job is on hold, and a regular run is waiting for this one", "",
         {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
