@@ -63,6 +63,36 @@ Result<void> skip_trigger(Txn& txn, const Trigger& trigger, const std::string& j
   return {};
 }
 
+// Whether the step's parents no longer allow its trigger. The old servers of a recovery may have
+// started one of them again. Version 9 could do so too, and applied the rules of earlier edits.
+Result<bool> is_premature(Txn& txn, const Trigger& trigger) {
+  constexpr ClusterVersion kReviewedTriggersVersion = 11;
+  if (!trigger.pipeline || trigger.request.is_recalled) return false;
+  const Pipeline& pipeline = *trigger.pipeline;
+  const StepId id = trigger.step;
+  DK_ASSIGN(const auto verdict, pipeline.judge(id));
+  if ((verdict.phase != StepPhase::Waiting && verdict.phase != StepPhase::Blocked) ||
+      pipeline.graph().is_repeating(id) || pipeline.phase(id) != StepPhase::Triggered)
+    return false;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto step, pipeline.step(id));
+  // A backfill that starts at a step ignores the parents of that step.
+  return version >= kReviewedTriggersVersion && step.open_runs() == 1 &&
+         step.job() != pipeline.run().from_step();
+}
+
+// The step then waits for its parents, or is blocked by them.
+Result<Outcome> leave_to_graph(Txn& txn, Trigger* trigger, FoundJob* job) {
+  DK_ASSERT(trigger->pipeline.has_value());
+  Pipeline& pipeline = *trigger->pipeline;
+  DK_TRY(pipeline.put(trigger->step, store::PipelineStep()));
+  pipeline.reset(trigger->step, StepPhase::Waiting);
+  if (trigger->request.turn_ticket != 0) DK_TRY(give_turns(txn, job->definition, &job->state));
+  txn.put_state(job->definition, &job->state);
+  DK_TRY(save_and_advance(txn, &pipeline, trigger->request.now));
+  return accept_launch(LedgerRow::BLOCKED, 0);
+}
+
 // Records a run that does not start now. A run that has its record from the lost servers or for its
 // time, or that only returns to the queue, is not reported as skipped.
 Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& command,
@@ -131,6 +161,8 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
     }
     DK_ASSIGN(request.is_recalled, take_recalled_trigger(txn, *trigger->root, request.now, &state));
   }
+  DK_ASSIGN(const bool is_too_early, is_premature(txn, *trigger));
+  if (is_too_early) return leave_to_graph(txn, &*trigger, &*job);
   NewRun run = triggered_run(command, *trigger);
   DK_TRY_RULE(decide_start(txn, definition, &state, &run));
   if (request.kind == RunKind::Queued)

@@ -281,6 +281,20 @@ TEST_F(ReportedPipelines, a_step_that_is_running_is_not_blocked_by_a_parent_with
   EXPECT_TRUE(may_have_run(pipeline().step(2).value()));
 }
 
+TEST_F(ReportedPipelines, a_triggered_step_waits_for_a_parent_that_the_old_servers_repeat) {
+  run_events(0, 4);
+  cut();
+  take_over("east");
+  bench_.resume(now_ = 30);
+  ASSERT_EQ(recall("b", 14), ErrorCode::Ok);
+  start_step("c");
+  EXPECT_THAT(bench_.changes_of<AttemptOpened>(), testing::IsEmpty());
+  group_ = group_at(14);
+  end_step("b");
+  start_step("c");
+  EXPECT_EQ(bench_.changes_of<AttemptOpened>().size(), 1U);
+}
+
 TEST_F(ReportedPipelines, a_recalled_job_that_is_no_longer_a_step_starts_no_step) {
   bench_.set_job(job_named("x"));
   store::JobDefinition joint = job_named("c");

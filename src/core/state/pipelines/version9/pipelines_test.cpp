@@ -205,6 +205,30 @@ TEST_F(Pipelines, a_parent_that_is_added_during_the_run_does_not_hide_the_join) 
   EXPECT_EQ(resume("new"), ErrorCode::Ok);
 }
 
+TEST_F(Pipelines, after_an_upgrade_a_trigger_yields_to_the_condition_of_the_graph) {
+  end("root", true);
+  bench.finish("right", groups["right"], false);
+  add("alarm", {"right"}, "success");
+  bench.raise_version(kMaxClusterVersion);
+  start_triggered();
+  EXPECT_EQ(outcome("alarm"), "BLOCKED right");
+}
+
+TEST_F(Pipelines, after_an_upgrade_a_triggered_step_waits_for_its_resumed_parent) {
+  add("alarm", {"right"}, "always");
+  end("root", true);
+  bench.finish("right", groups["right"], false);
+  store::ResumePipelineCommand command;
+  *command.mutable_root() = root;
+  command.add_jobs("right");
+  ASSERT_EQ(bench.apply(Kind::ResumePipeline, command).code, ErrorCode::Ok);
+  bench.raise_version(kMaxClusterVersion);
+  start_triggered();
+  EXPECT_EQ(outcome("alarm"), "WAITING");
+  end("right", true);
+  EXPECT_EQ(outcome("alarm"), "RUNNING");
+}
+
 TEST_F(Pipelines, a_second_run_of_a_step_does_not_hide_the_failure_of_the_first) {
   add("either", {"left", "right"}, "", "any");
   for (const char* name : {"root", "left"}) end(name, true);
