@@ -131,5 +131,53 @@ TEST_F(RunOutcome, a_cancellation_by_the_node_counts) {
   expect_outcome("cancelled", "failed");
 }
 
+// The run on n1 has failed, and the job's next time has been due for a minute when the run ends.
+class FailureLimit : public LateFixture {
+ protected:
+  void launch_on_two_nodes(const std::string& placement) {
+    store::JobDefinition job = job_named("a");
+    job.set_stop_on_failure(true);
+    job.set_retries(1);
+    job.set_placement(placement);
+    bench_.set_job(job);
+    launch(1, {"n1", "n2"});
+    if (!placement.empty()) give_slot();
+    end(End::Failure);
+    retry();
+    if (!placement.empty()) return drop(2);
+    end(End::Failure, "n1", 2);
+  }
+  void expect_outcome_of_due_time() {
+    EXPECT_TRUE(bench_.definition("a").disabled());
+    const store::LedgerRow newest = bench_.ledger("a").front();
+    EXPECT_EQ(newest.reason(), store::LedgerRow::EDITED);
+    EXPECT_EQ(model::get_time(newest.last()), at(kStart + kEnd));
+  }
+
+  static constexpr std::int64_t kEnd = 100'060;
+};
+
+TEST_F(FailureLimit, records_the_due_times_if_a_late_success_ends_the_run) {
+  launch_on_two_nodes("");
+  end(End::Lost, "n2");
+  now_ = kEnd - 1;  // The fixture commits a result a second later.
+  end(End::Success, "n2");
+  expect_outcome_of_due_time();
+}
+
+TEST_F(FailureLimit, records_the_due_times_if_the_run_ends_without_its_other_node) {
+  launch_on_two_nodes("sticky");
+  store::EndWaitCommand command;
+  command.set_uid(uid());
+  command.set_group(group_);
+  command.set_node("n2");
+  command.set_attempt(1);
+  command.set_job_revision(bench_.definition("a").revision());
+  command.set_reason(store::LedgerRow::NO_TARGET);
+  model::set_time(command.mutable_now(), at(kStart + kEnd));
+  ASSERT_EQ(bench_.apply(Kind::EndWait, command).code, ErrorCode::Ok);
+  expect_outcome_of_due_time();
+}
+
 }  // namespace
 }  // namespace dkron::state::testing_support

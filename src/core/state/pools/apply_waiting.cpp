@@ -141,6 +141,7 @@ struct EndingWait {
     target.set_attempt(0);
     DK_TRY(close_target(command.reason()));
     txn.publish(WaitEnded{run.uid(), run.group(), command.node(), is_complete(run)});
+    DK_TRY(set_end_time(txn, now));
     return keep_or_complete(txn, definition, run, &state);
   }
 

@@ -193,7 +193,10 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   publish_result(txn, command, definition,
                  {command.uid(), model::to_execution(replacement, {}), complete, true, false,
                   recovers, nullptr, earlier_failures});
-  if (group != nullptr) return keep_or_complete(txn, definition, *group, state);
+  if (group != nullptr) {
+    DK_TRY(set_end_time(txn, get_time(command.now())));
+    return keep_or_complete(txn, definition, *group, state);
+  }
   txn.put_state(definition, state);
   return Outcome{};
 }
@@ -299,6 +302,13 @@ bool speaks_for_job(const store::OpenGroup& group) {
 Instant end_time(Txn& txn, const store::JobState& state) {
   if (!txn.result_time().is_zero()) return txn.result_time();
   return std::max(get_time(state.last_success()), get_time(state.last_error()));
+}
+
+Result<void> set_end_time(Txn& txn, Instant now) {
+  constexpr ClusterVersion kEndTimesVersion = 11;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kEndTimesVersion) txn.result_time() = now;
+  return {};
 }
 
 bool is_complete(const store::OpenGroup& group) {

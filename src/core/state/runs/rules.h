@@ -57,6 +57,8 @@ bool is_complete(const store::OpenGroup& group);
 bool speaks_for_job(const store::OpenGroup& group);
 // Of the job's run that the current command ends.
 Instant end_time(Txn& txn, const store::JobState& state);
+// For a command that can end a run without storing a new result.
+Result<void> set_end_time(Txn& txn, Instant now);
 Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command);
 // Records the result of the target's attempt. A target that is already final gets no retry.
 Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
