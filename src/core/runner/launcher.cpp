@@ -40,6 +40,9 @@ static_assert(scheduler::Scheduler::kClockBack == state::kClockBack);
 // schedule has none.
 Result<std::optional<raft::Command>> renew_activation(const model::Job& job, const TimeZone& zone,
                                                       Instant now) {
+  // corrected_next() continues after the last outcome, whereas this would skip the times until now.
+  if (!job.next.is_zero() && job.next <= job.last_instant && job.last_instant <= now)
+    return std::nullopt;
   auto schedule = model::parse_schedule(job, zone);
   if (!schedule) return std::nullopt;
   return set_next_command(job.uid, job.schedule_revision,

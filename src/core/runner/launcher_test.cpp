@@ -49,6 +49,24 @@ TEST(Launcher, renews_activations_in_bounded_proposals_when_the_clock_went_far_b
   }
 }
 
+TEST(Launcher, a_repeated_renewal_does_not_skip_the_times_after_the_last_outcome) {
+  Leader leader;
+  leader.bench.set_job(job_named("a"));
+  GroupIds groups(leader.clock);
+  Launcher launcher(leader.services(), groups);
+  launcher.start();
+  leader.loop.run();
+
+  // An earlier renewal was committed after a launch that it had not seen.
+  leader.bench.launch("a", -3'610);
+  leader.bench.aim_at("a", -3'615);
+  leader.clock.wall_now = at(kStart - 3'600);
+  leader.loop.pass(scheduler::Scheduler::kRecheck);
+  leader.work();
+  while (!leader.proposals.empty()) leader.commit();
+  EXPECT_LE(model::get_time(leader.bench.state("a").next()), at(kStart - 3'609));
+}
+
 TEST(Launcher, records_what_was_due_before_a_restore_and_launches_what_comes_behind_it) {
   Leader leader;
   store::SetJobCommand job;
