@@ -108,13 +108,14 @@ class GroupIds {
   // The root's later IDs exceed one that another leader gave out. Other jobs are left alone,
   // because an ID is also a launch time. So is a root whose ID is far ahead, unless it
   // `keeps_order`. That leader has also used the IDs right after it, so each successor skips a
-  // different number.
+  // different number. So does each root, or those of one second would count up to the same IDs.
   void continue_after(const store::Root& root, bool keeps_order = false) {
     const Instant now = clock_.wall();
     const Duration lead(root.group() - std::max(now.unix_nanos(), last_));
     if (lead <= Duration(0) || (lead > state::kClockBack && !keeps_order)) return;
     std::int64_t& ahead = ahead_[root.uid()];
-    ahead = std::max(ahead, root.group() + Duration(seconds(1)).count() + now.nanos());
+    const auto share = static_cast<std::int64_t>(root.uid() % 1'000) * 1'000'000;
+    ahead = std::max(ahead, root.group() + Duration(seconds(1)).count() + now.nanos() + share);
   }
 
  private:

@@ -1,5 +1,7 @@
 #include "roles/leader/control.h"
 
+#include <set>
+
 #include "core/runner/test_support.h"
 
 namespace dkron::leader {
@@ -45,6 +47,20 @@ TEST(LeaderControl, a_manual_run_of_a_root_follows_the_run_of_a_clock_that_was_a
 
   ASSERT_TRUE(leader.bench.try_apply(leader.proposals.at(0).commands));
   EXPECT_GT(leader.bench.changes_of<state::AttemptOpened>().at(0).group, active.group());
+}
+
+TEST(LeaderControl, roots_that_follow_adjacent_runs_do_not_share_an_id) {
+  const runner::testing_support::Leader leader;
+  runner::GroupIds groups(leader.clock);
+  std::set<std::int64_t> ids;
+  for (const std::uint32_t uid : {1U, 2U}) {
+    store::Root active;
+    active.set_uid(uid);
+    active.set_group((leader.clock.wall() + minutes(3)).unix_nanos() + uid);
+    groups.continue_after(active);
+    for (int count = 0; count < 100; ++count) ids.insert(groups.next_for(uid));
+  }
+  EXPECT_EQ(ids.size(), 200U);
 }
 
 }  // namespace
