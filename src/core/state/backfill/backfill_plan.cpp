@@ -157,7 +157,9 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
     const bool has_row = row != ledger.rows.rend() && time >= get_time(row->first());
     const Work work = std::max(work_by_time[time], has_row ? work_of(*row) : Work::NotStarted);
     if (work == Work::Started || (has_row && is_left_to_scheduler(*row))) continue;
-    if (work == Work::Unknown && find_dismissal(notes, time, time) != nullptr) continue;
+    // A dismissal also stands if the lost run has since turned out not to have started.
+    const bool was_in_doubt = work == Work::Unknown || (has_row && row->has_no_start());
+    if (was_in_doubt && find_dismissal(notes, time, time) != nullptr) continue;
     if ((work == Work::Unknown && !includes_uncertain) ||
         (!has_row && !was_disabled_at(time, job, versions))) {
       ++unrecorded;

@@ -389,6 +389,7 @@ TEST_F(LostTimes, a_time_that_is_dismissed_as_owed_work_is_not_started_again) {
   prove();
   EXPECT_FALSE(take_turn());
   EXPECT_FALSE(bench_.state("a").has_owed());
+  EXPECT_EQ(verdict(), "done") << "a catch-up leaves it out";
 }
 
 TEST_F(LostTimes, a_time_that_a_catch_up_has_dismissed_is_not_owed_when_it_is_too_late) {
