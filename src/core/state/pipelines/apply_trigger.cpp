@@ -63,25 +63,41 @@ Result<void> skip_trigger(Txn& txn, const Trigger& trigger, const std::string& j
   return {};
 }
 
+// A step that follows a failure still runs if a user marks the failed one as done.
+Result<bool> is_needless_after_success(const Pipeline& pipeline, StepId id) {
+  const PipelineGraph& graph = pipeline.graph();
+  if (graph.follows(id, true) || !graph[id].outside_parent().empty()) return false;
+  for (const StepId parent : graph[id].parents()) {
+    DK_ASSIGN(const auto step, pipeline.step(parent));
+    if (!step.marked_by().empty()) return false;
+  }
+  return true;
+}
+
 // Whether the step's parents no longer allow its trigger. The old servers of a recovery may have
 // started one of them again. Version 9 could do so too, and applied the rules of earlier edits.
 Result<bool> is_premature(Txn& txn, const Trigger& trigger) {
   constexpr ClusterVersion kReviewedTriggersVersion = 11;
-  if (!trigger.pipeline || trigger.request.is_recalled) return false;
+  const StartRequest& request = trigger.request;
+  // The start rules skip such a step as one that may have run.
+  if (!trigger.pipeline || request.is_recalled || request.is_unreported || request.was_passed)
+    return false;
   const Pipeline& pipeline = *trigger.pipeline;
   const StepId id = trigger.step;
   DK_ASSIGN(const auto verdict, pipeline.judge(id));
-  if ((verdict.phase != StepPhase::Waiting && verdict.phase != StepPhase::Blocked) ||
-      pipeline.graph().is_repeating(id) || pipeline.phase(id) != StepPhase::Triggered)
+  if (verdict.phase == StepPhase::Triggered || pipeline.graph().is_repeating(id) ||
+      pipeline.phase(id) != StepPhase::Triggered)
     return false;
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   DK_ASSIGN(const auto step, pipeline.step(id));
   // A backfill that starts at a step ignores the parents of that step.
-  return version >= kReviewedTriggersVersion && step.open_runs() == 1 &&
-         step.job() != pipeline.run().from_step();
+  if (version < kReviewedTriggersVersion || step.open_runs() != 1 ||
+      step.job() == pipeline.run().from_step())
+    return false;
+  return verdict.phase == StepPhase::NotNeeded ? is_needless_after_success(pipeline, id) : true;
 }
 
-// The step then waits for its parents, or is blocked by them.
+// The step then waits for its parents, or gets the outcome that they call for.
 Result<Outcome> leave_to_graph(Txn& txn, Trigger* trigger, FoundJob* job) {
   DK_ASSERT(trigger->pipeline.has_value());
   Pipeline& pipeline = *trigger->pipeline;

@@ -295,6 +295,38 @@ TEST_F(ReportedPipelines, a_triggered_step_waits_for_a_parent_that_the_old_serve
   EXPECT_EQ(bench_.changes_of<AttemptOpened>().size(), 1U);
 }
 
+TEST_F(ReportedPipelines, a_rollback_is_withdrawn_if_the_old_servers_have_repaired_its_parent) {
+  add_rollback();
+  launch(10);
+  end_step("a", false);
+  cut();
+  take_over("east");
+  bench_.resume(now_ = 30);
+  store::RecallRunCommand resumed = recall_of("a", 14);
+  *resumed.mutable_root() = pipeline_root(uid(), group_at(10));
+  resumed.clear_scheduled_at();
+  ASSERT_EQ(bench_.apply(Kind::RecallRun, resumed).code, ErrorCode::Ok);
+  group_ = group_at(14);
+  end_step("a");
+  start_step("rollback");
+  EXPECT_THAT(bench_.changes_of<AttemptOpened>(), testing::IsEmpty());
+  EXPECT_EQ(triggered(), std::vector<std::string>{"b"});
+}
+
+TEST_F(ReportedPipelines, a_step_that_the_lost_site_may_have_run_does_not_follow_a_repeat) {
+  store::JobDefinition last = job_named("c", "b");
+  last.set_on_parent("always");
+  bench_.set_job(last);
+  run_events(0, 3);
+  end_step("b", false);
+  cut();
+  take_over();
+  ASSERT_EQ(recall("b", 14), ErrorCode::Ok);
+  bench_.resume(now_ = 30);
+  start_step("c");
+  EXPECT_TRUE(may_have_run(pipeline().step(2).value()));
+}
+
 TEST_F(ReportedPipelines, a_recalled_job_that_is_no_longer_a_step_starts_no_step) {
   bench_.set_job(job_named("x"));
   store::JobDefinition joint = job_named("c");
