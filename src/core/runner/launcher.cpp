@@ -53,6 +53,12 @@ bool awaits_own_run(const state::JobSummary& summary, const model::Job& job) {
   return summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue");
 }
 
+Step missed_until(const Planned& planned, Instant first, Instant limit,
+                  scheduler::MissReason reason) {
+  return scheduler::missed_range(planned.schedule, first,
+                                 scheduler::newest_due(planned.schedule, first, limit), reason);
+}
+
 bool is_caused_by_delay(scheduler::MissReason reason) {
   using enum scheduler::MissReason;
   return reason == Overload || reason == Superseded || reason == PolicySkip ||
@@ -318,22 +324,46 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     arm(summary.uid);
     return;
   }
+  const auto wait = add_due_times(summary, planned, now, commands, pending);
+  if (!wait) return;
+  if (wait->needs_facts) return load({summary.uid});
+  if (wait->full_node) return hold_back(summary.uid, *wait->full_node, wait->targets);
+  put_off(summary.uid, wait->until);
+}
+
+// Either adds commands, whose outcome has the job planned again, or returns what it waits for.
+std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& summary,
+                                                      const Planned& planned, Instant now,
+                                                      std::vector<raft::Command>* commands,
+                                                      std::vector<Pending>* pending) {
   if (const auto next = corrected_next(summary, planned)) {
     commands->push_back(set_next_command(summary.uid, summary.schedule_revision, *next, now));
     pending->push_back(Pending{summary.uid});
-    return;
+    return std::nullopt;
+  }
+  if (const auto barred = barred_times(summary, planned, now)) {
+    commands->push_back(miss_command(summary, *barred, now));
+    pending->push_back(Pending{summary.uid});
+    // The next time goes into the same proposal, or another job could take the key first.
+    const bool is_due = !barred->next.is_zero() && barred->next <= now && !pauses_.has_pause();
+    if (is_due && !planned.job->concurrency_key.empty()) {
+      state::JobSummary rest = summary;
+      rest.next = barred->next;
+      add_due_times(rest, planned, now, commands, pending);
+    }
+    return std::nullopt;
   }
   auto plan = steps_of(summary, planned, now);
   if (!plan) {
     if (summary.node_window_s > 0 && !summary.is_held)
       services_.node_waits->note(summary.uid, services_.clock.steady());
     catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
-    return put_off(summary.uid, now + kNodePollInterval);
+    return Wait{now + kNodePollInterval};
   }
   std::vector<Step>& steps = *plan;
   if (steps.empty()) {
     held_.erase(summary.uid);
-    return put_off(summary.uid, Instant());  // Resuming schedules every job again.
+    return Wait{};  // Resuming schedules every job again.
   }
   if (records_miss_first(summary, planned, steps)) steps.pop_back();
   const Step& last = steps.back();
@@ -343,24 +373,24 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   const bool is_deferred = steps.front().is_launch && deferred_.contains(summary.uid);
   const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
                                               last.first.unix_nanos() < summary.hold_end_ns);
-  if (!is_skipped && (limit || is_deferred) &&
-      waits_for_conflicts(summary, planned, last.first, limit, now))
-    return;
+  if (!is_skipped && (limit || is_deferred)) {
+    if (auto wait = wait_for_conflicts(summary, planned, last.first, limit, now)) return wait;
+  }
   Admission::Targets targets;
   using Time = needs::RunTraits::Time;
   const needs::Needs needs = last.late ? needs::of_run(*planned.job, {Time::Late}) : planned.needs;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags, needs);
   const bool is_paced = !summary.has_pool && !is_skipped;  // A pool sets its own pace.
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)); node && is_paced)
-    return hold_back(summary.uid, *node, targets.size());
+    return Wait{.full_node = node, .targets = targets.size()};
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < timetable_.awake_since();
   if (was_missed && targets.empty() && may_nodes_return(now - timetable_.awake_since()))
-    return put_off(summary.uid, now + kReviewPause);
+    return Wait{now + kReviewPause};
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
-    return put_off(summary.uid, now + kRetryPause);
+    return Wait{now + kRetryPause};
   if (was_missed && last.late && is_paced && !replays_.take(summary.uid))
-    return put_off(summary.uid, last.next > now ? last.next : Instant());
+    return Wait{last.next > now ? last.next : Instant()};
   const bool is_excused = is_skipped || (!excused_.empty() && excused_.contains(summary.uid));
   for (const Step& step : steps) {
     Pending entry{summary.uid, step.is_launch, step.late};
@@ -384,6 +414,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     }
     pending->push_back(std::move(entry));
   }
+  return std::nullopt;
 }
 
 // A catch-up can wait for a run that never ends, so the times that it has missed must not wait too.
@@ -400,25 +431,22 @@ bool Launcher::records_miss_first(const state::JobSummary& summary, const Planne
   return std::ranges::max(steps, {}, &Step::count).count > kRecountLimit;
 }
 
-// If it returns true, it has arranged for the job to be planned again.
-bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
-                                   Instant time, std::optional<Instant> catch_up_limit,
-                                   Instant now) {
+std::optional<Launcher::Wait> Launcher::wait_for_conflicts(const state::JobSummary& summary,
+                                                           const Planned& planned, Instant time,
+                                                           std::optional<Instant> catch_up_limit,
+                                                           Instant now) const {
   const model::Job& job = *planned.job;
   if (catch_up_limit && awaits_own_run(summary, job)) {
     // The end of the run changes the job, and so ends the wait earlier.
     const Duration window = missed_runs_with_wait(job.missed(), job.node_wait()).window;
     const Instant missed_at =
         std::max(time + std::max(window, planned.schedule.grace()), now) + kReviewPause;
-    put_off(job.uid, catch_up_limit->is_zero() ? missed_at : std::min(*catch_up_limit, missed_at));
-  } else if (planned.facts == nullptr) {
-    load({job.uid});
-  } else if (is_blocked(job, *planned.facts, time, catch_up_limit.has_value())) {
-    put_off(job.uid, now + kNodePollInterval);
-  } else {
-    return false;
+    return Wait{catch_up_limit->is_zero() ? missed_at : std::min(*catch_up_limit, missed_at)};
   }
-  return true;
+  if (planned.facts == nullptr) return Wait{.needs_facts = true};
+  if (is_blocked(job, *planned.facts, time, catch_up_limit.has_value()))
+    return Wait{now + kNodePollInterval};
+  return std::nullopt;
 }
 
 bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
@@ -437,27 +465,31 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
   return own == decided_.jobs.end() ? decided_.until : std::max(decided_.until, own->second);
 }
 
-// Empty while the scheduler is paused, except for times that must never run: those are recorded at
-// once, because the next leader may not learn of them. Nullopt while the job waits for a node.
-std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
-                                                    const Planned& planned, Instant now) const {
+// Times that must never run. They are recorded at once, also in a pause, because the next leader
+// may not learn of them.
+std::optional<Step> Launcher::barred_times(const state::JobSummary& summary, const Planned& planned,
+                                           Instant now) const {
   using scheduler::MissReason;
-  const auto missed_until = [&](Instant limit, MissReason reason) {
-    return std::vector{scheduler::missed_range(
-        planned.schedule, summary.next,
-        scheduler::newest_due(planned.schedule, summary.next, limit), reason)};
-  };
   // A limit far ahead of the clock is of a clock that was wrong.
   const Instant decided = decided_until(summary.uid);
   const Instant takeover = state::takeover_limit(pauses_, now);
   if (summary.next <= takeover && decided_.until < takeover)
-    return missed_until(takeover, MissReason::Failover);
+    return missed_until(planned, summary.next, takeover, MissReason::Failover);
   if (summary.next <= decided && decided - now <= state::kClockBack)
-    return missed_until(decided, MissReason::Restored);
+    return missed_until(planned, summary.next, decided, MissReason::Restored);
   if (const Instant skipped = state::skip_limit(pauses_, now); summary.next <= skipped)
-    return missed_until(skipped, MissReason::Paused);
+    return missed_until(planned, summary.next, skipped, MissReason::Paused);
+  return std::nullopt;
+}
+
+// Empty while the scheduler is paused. Nullopt while the job waits for a node.
+std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
+                                                    const Planned& planned, Instant now) const {
   if (pauses_.has_pause()) return std::vector<Step>();
-  if (planned.is_estimate) return missed_until(now, MissReason::UnknownTimeZone);
+  if (planned.is_estimate) {
+    return std::vector{
+        missed_until(planned, summary.next, now, scheduler::MissReason::UnknownTimeZone)};
+  }
   const model::Job& job = *planned.job;
   const bool has_waited =
       held_.contains(summary.uid) || backlog_.has_delayed(summary.next, timetable_.awake_since());

@@ -109,6 +109,13 @@ class Launcher {
     bool excuses_next = false;  // The job is catching up, and its next time is already due.
     std::string concurrency_key{};
   };
+  // What a due job waits for before it is planned again.
+  struct Wait {
+    Instant until{};  // See put_off(). Used only if nothing below is set.
+    bool needs_facts = false;
+    std::optional<std::string> full_node{};
+    std::size_t targets = 0;  // Of the launch that `full_node` has no room for.
+  };
 
   DueQueue::LaneId lane_of(const state::JobSummary& job) const;
   void on_soon(const std::vector<scheduler::Due>& jobs);
@@ -126,13 +133,19 @@ class Launcher {
   void arm(std::uint64_t uid);
   void add_commands(const state::JobSummary& summary, const Planned& planned,
                     std::vector<raft::Command>* commands, std::vector<Pending>* pending);
+  std::optional<Wait> add_due_times(const state::JobSummary& summary, const Planned& planned,
+                                    Instant now, std::vector<raft::Command>* commands,
+                                    std::vector<Pending>* pending);
+  std::optional<scheduler::Step> barred_times(const state::JobSummary& summary,
+                                              const Planned& planned, Instant now) const;
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
   bool records_miss_first(const state::JobSummary& summary, const Planned& planned,
                           const std::vector<scheduler::Step>& steps) const;
-  bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned, Instant time,
-                           std::optional<Instant> catch_up_limit, Instant now);
+  std::optional<Wait> wait_for_conflicts(const state::JobSummary& summary, const Planned& planned,
+                                         Instant time, std::optional<Instant> catch_up_limit,
+                                         Instant now) const;
   bool is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
                   bool is_catching_up) const;
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);

@@ -67,6 +67,55 @@ TEST(Launcher, a_repeated_renewal_does_not_skip_the_times_after_the_last_outcome
   EXPECT_LE(model::get_time(leader.bench.state("a").next()), at(kStart - 3'609));
 }
 
+// After a restore, `a` has two times that must not run, and then one that is older than `b`'s.
+class RestoredKeyTest : public testing::Test {
+ protected:
+  void start() {
+    for (const auto& [name, next] : {std::pair{"a", kStart - 100}, {"b", kStart - 2}}) {
+      store::SetJobCommand job;
+      *job.mutable_definition() = job_named(name);
+      job.mutable_definition()->set_schedule("@every 48s");
+      job.mutable_definition()->set_concurrency("queue");
+      job.mutable_definition()->set_concurrency_key("k");
+      model::set_time(job.mutable_next(), at(next));
+      leader_.bench.apply(state::Kind::SetJob, job);
+    }
+    ASSERT_TRUE(state::load_index(leader_.bench.store.reader(), &leader_.index));
+    launcher_.start({at(kStart - 10)});
+    leader_.loop.run();
+    leader_.work();
+  }
+
+  Leader leader_;
+  GroupIds groups_{leader_.clock};
+  Launcher launcher_{leader_.services(), groups_};
+};
+
+TEST_F(RestoredKeyTest, the_older_time_takes_the_key) {
+  start();
+  leader_.commit();
+  const auto rows = leader_.bench.ledger("a");
+  ASSERT_EQ(rows.size(), 2U);
+  EXPECT_EQ(rows[0].outcome(), store::LedgerRow::LAUNCHED);
+  EXPECT_EQ(rows[1].reason(), store::LedgerRow::RESTORED);
+  EXPECT_EQ(rows[1].count(), 2U);
+  const auto opened = leader_.bench.changes_of<state::AttemptOpened>();
+  ASSERT_EQ(opened.size(), 1U);
+  EXPECT_EQ(opened[0].job->name, "a");
+}
+
+TEST_F(RestoredKeyTest, a_job_that_must_wait_is_not_planned_again_before_its_miss_has_an_outcome) {
+  leader_.nodes.dead = {"n1"};
+  start();
+  for (int turn = 0; turn < 3; ++turn) {
+    leader_.loop.pass(seconds(1));
+    while (!leader_.workers.tasks.empty()) leader_.work();
+  }
+  ASSERT_EQ(leader_.proposals.size(), 1U);
+  leader_.commit();
+  EXPECT_EQ(leader_.bench.ledger("a").at(0).reason(), store::LedgerRow::RESTORED);
+}
+
 TEST(Launcher, records_what_was_due_before_a_restore_and_launches_what_comes_behind_it) {
   Leader leader;
   store::SetJobCommand job;
