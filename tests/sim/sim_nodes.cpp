@@ -134,12 +134,16 @@ std::uint64_t SimNodes::journal_of(const std::string& node) const {
 
 void SimNodes::dispatch(const state::AttemptOpened& attempt) {
   on_dispatch_(attempt);
-  under_way_.insert({attempt.node, {attempt.job->uid, attempt.group, attempt.attempt}});
+  const RunKey key{attempt.job->uid, attempt.group, attempt.attempt};
+  under_way_.insert({attempt.node, key});
+  if (!attempt.canceled_by.empty()) client_.on_canceled(attempt.node, key);
   remote_->dispatch(attempt);
 }
 
 void SimNodes::cancel(const state::CancelOrdered& order) {
-  remote_->cancel(order.node, {order.uid, order.group, order.attempt}, "by " + order.by);
+  const RunKey key{order.uid, order.group, order.attempt};
+  client_.on_canceled(order.node, key);
+  remote_->cancel(order.node, key, "by " + order.by);
 }
 
 // The launcher's limit is large; a small fleet pretends that most of it is taken. It is told all
@@ -168,6 +172,7 @@ void SimNodes::on_change(const state::DeletedRunChanged& change) {
 
 void SimNodes::stop() {
   under_way_.clear();
+  client_.on_leadership_lost();
 }
 
 }  // namespace dkron::sim

@@ -51,11 +51,16 @@ std::unique_ptr<rpc::RemoteRun> SimRunClient::run(const std::string& node, rpc::
   auto listener = std::make_unique<Listener>();
   listener->handlers = std::make_shared<Handlers>(std::move(handlers));
   const RunKey key{request.launch->uid, request.execution.group, request.execution.attempt};
-  send([this, world = world_, node, key, request = std::move(request),
+  const bool is_canceled = canceled_.contains({node, key});
+  send([this, world = world_, node, key, is_canceled, request = std::move(request),
         stream = std::make_shared<SimStream>(world_, node, listener->handlers)] {
     if (happens(world->random, kBreakPermille)) return stream->finish(broken());
     if (!world->reaches(node)) return stream->finish(fail(ErrorCode::Unavailable, "refused"));
+    const std::size_t waiting = world->fleet.runs(node).waiting();
     world->fleet.order(node, request, stream);
+    if (is_canceled && world->fleet.runs(node).waiting() > waiting)
+      fail_simulation("run " + std::to_string(key.group) + " starts on " + node +
+                      " although it was canceled before it was dispatched");
     world->post([this, node, key] { on_arrival_(node, key); });
     if (happens(world->random, kBreakPermille)) stream->finish(broken());
   });

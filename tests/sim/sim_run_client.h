@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -41,11 +42,16 @@ class SimRunClient final : public rpc::RunClient {
   void stop_run(const std::string& node, rpc::StopOrder order, OnStopped done) override;
   void list_runs(const std::string& node, Instant since, OnRuns done) override;
 
+  // No dispatch that is sent from now on may start that attempt.
+  void on_canceled(const std::string& node, const RunKey& key) { canceled_.insert({node, key}); }
+  void on_leadership_lost() { canceled_.clear(); }
+
  private:
   void send(Task arrive);
 
   const std::shared_ptr<const Surroundings> world_;
   const OnArrival on_arrival_;
+  std::set<std::pair<std::string, RunKey>> canceled_;
 };
 
 }  // namespace dkron::sim

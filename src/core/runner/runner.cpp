@@ -169,6 +169,7 @@ void Runner::stop() {
   triggers_.reset();
   slots_.reset();
   retries_.clear();
+  past_limit_.clear();
   allowed_times_.clear();
   expected_times_.clear();
 }
@@ -179,8 +180,15 @@ void Runner::on_change(const state::AttemptOpened& change) {
 }
 
 void Runner::dispatch(const state::AttemptOpened& attempt) {
-  services_.nodes.dispatch(attempt);
-  begin_limits(*attempt.job, {attempt.job->uid, attempt.group, attempt.node}, attempt.admitted_at);
+  const TimeLimits::Key run{attempt.job->uid, attempt.group, attempt.node};
+  if (attempt.canceled_by.empty() && allowed_times_.has_passed(*attempt.job, attempt.admitted_at)) {
+    // A takeover may have read the attempt before one that has been opened since.
+    state::AttemptOpened& kept = past_limit_.try_emplace(run, attempt).first->second;
+    if (kept.attempt < attempt.attempt) kept = attempt;
+  } else {
+    services_.nodes.dispatch(attempt);
+  }
+  begin_limits(*attempt.job, run, attempt.admitted_at);
 }
 
 void Runner::on_change(const state::AttemptWaiting& change) {
@@ -204,6 +212,12 @@ void Runner::begin_limits(const model::Job& job, const TimeLimits::Key& run, Ins
 
 void Runner::on_change(const state::AttemptFinished& change) {
   update_slots(change);
+  const auto kept =
+      past_limit_.find({change.uid, change.execution.group, change.execution.node_name});
+  if (kept != past_limit_.end()) {
+    if (kept->second.attempt != change.execution.attempt) return;  // A late result.
+    past_limit_.erase(kept);
+  }
   allowed_times_.end(change);
   expected_times_.end(change);
 }
@@ -231,6 +245,10 @@ void Runner::on_change(const state::DeletedRunChanged& change) {
 }
 
 void Runner::on_change(const state::CancelOrdered& change) {
+  if (auto kept = past_limit_.extract({change.uid, change.group, change.node})) {
+    kept.mapped().canceled_by = change.by;
+    services_.nodes.dispatch(kept.mapped());
+  }
   if (term_.is_active() && !slots_->is_waiting({change.uid, change.group, change.node}))
     services_.nodes.cancel(change);
   update_slots(change);
@@ -362,6 +380,12 @@ void Runner::on_change(const state::NeedsAwaited& change) {
 void Runner::on_change(const state::JobChanged& change) {
   if (term_.is_active()) triggers_->on_change(change);
   if (term_.is_active()) needs_->on_change(change);
+}
+
+void Runner::on_change(const state::JobDeleted& change) {
+  update_slots(change);
+  std::erase_if(past_limit_,
+                [&](const auto& entry) { return entry.second.job->uid == change.uid; });
 }
 
 void Runner::on_change(const state::SchedulerChanged& change) {

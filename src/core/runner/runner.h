@@ -62,7 +62,7 @@ class Runner {
   void on_change(const state::PoolChanged& change) { update_slots(change); }
   void on_change(const state::ClusterVersionRaised& change) { update_slots(change); }
   void on_change(const state::JobChanged& change);
-  void on_change(const state::JobDeleted& change) { update_slots(change); }
+  void on_change(const state::JobDeleted& change);
 
   std::map<std::string, state::PoolUsage> pool_usage() const;
 
@@ -105,6 +105,9 @@ class Runner {
   std::unique_ptr<NeedsWatch> needs_;
   TimeLimits allowed_times_;   // Behind which runs are ended,
   TimeLimits expected_times_;  // and told.
+  // Attempts that are already past their max_run_time. They must not start, so they are dispatched
+  // only once their cancellation is committed.
+  std::map<TimeLimits::Key, state::AttemptOpened> past_limit_;
   std::multimap<Duration, Retry>
       retries_;  // By monotonic time: steps of the wall clock delay none.
   store::SchedulerState pauses_;

@@ -137,6 +137,36 @@ TEST_F(RunnerTest, a_limit_runs_on_through_a_pause_that_is_taken_over) {
   EXPECT_TRUE(open_work().groups.empty());
 }
 
+TEST_F(RunnerTest, dispatches_a_run_that_is_past_its_limit_only_as_canceled) {
+  for (const char* name : {"a", "b"}) {
+    auto job = job_named(name);
+    job.set_max_run_time_ns(Duration(minutes(1)).count());
+    leader_.bench.set_job(job);
+  }
+  const std::int64_t expired = (leader_.clock.wall() - seconds(61)).unix_nanos();
+  leader_.bench.launch("a", expired);
+  leader_.bench.launch("b", (leader_.clock.wall() - seconds(59)).unix_nanos());
+  take_over();
+  leader_.work();
+  ASSERT_EQ(leader_.nodes.dispatched.size(), 1U);
+  EXPECT_NE(leader_.nodes.dispatched[0].group, expired);
+
+  leader_.loop.pass(milliseconds(1));
+  leader_.commit();
+  runner_.on_change(leader_.bench.changes_of<state::CancelOrdered>().at(0));
+  ASSERT_EQ(leader_.nodes.dispatched.size(), 2U);
+  EXPECT_EQ(leader_.nodes.dispatched[1].group, expired);
+  EXPECT_EQ(leader_.nodes.dispatched[1].canceled_by, "its max_run_time of 1m0s");
+  EXPECT_EQ(leader_.nodes.canceled.size(), 1U);
+
+  runner_.stop();
+  take_over();
+  leader_.work();
+  ASSERT_EQ(leader_.nodes.dispatched.size(), 4U);
+  EXPECT_EQ(leader_.nodes.dispatched[2].canceled_by, "its max_run_time of 1m0s");
+  EXPECT_EQ(leader_.nodes.canceled.size(), 2U);
+}
+
 TEST_F(RunnerTest, chooses_no_nodes_for_a_child_that_it_cannot_read_and_tries_again) {
   take_over();
   leader_.bench.store.batch().put(store::keys::definition("child"), "\xff");

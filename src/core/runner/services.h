@@ -56,6 +56,7 @@ class Nodes {
   // Of the node now, for its next attempt.
   virtual std::uint64_t journal_of(const std::string& node) const = 0;
   // Hands a committed attempt to its node. Idempotent: the node knows what it was given before.
+  // One with `canceled_by` is followed by cancel() in the same turn of the loop.
   virtual void dispatch(const state::AttemptOpened& attempt) = 0;
   // Has the node end a dispatched attempt. Idempotent.
   virtual void cancel(const state::CancelOrdered& order) = 0;

@@ -4,6 +4,10 @@
 
 namespace dkron::runner {
 
+bool TimeLimits::has_passed(const model::Job& job, Instant since) const {
+  return job.*length_ > Duration(0) && services_.clock.wall() - since >= job.*length_;
+}
+
 void TimeLimits::begin(const model::Job& job, const Key& run, Instant since) {
   const Duration length = job.*length_;
   if (length <= Duration(0)) return;

@@ -30,6 +30,8 @@ class TimeLimits {
              MakeCommand make_command)
       : services_(services), term_(term), length_(length), make_command_(make_command) {}
 
+  // Whether the run is already past its limit, in which case begin() proposes without delay.
+  bool has_passed(const model::Job& job, Instant since) const;
   // Also behind an attempt that failed, while the next one waits.
   void begin(const model::Job& job, const Key& run, Instant since);
   void end(const state::AttemptFinished& attempt);

@@ -172,7 +172,8 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
           .origin = {cause_of(group), number, group.root().uid(), group.root().group()},
           .pool = target.pool(),
           .admitted_at = admission_time(group, target),
-          .pipeline = pipeline_context_of(group)};
+          .pipeline = pipeline_context_of(group),
+          .canceled_by = target.canceled_by()};
 }
 
 }  // namespace dkron::state

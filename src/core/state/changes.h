@@ -142,6 +142,7 @@ struct AttemptOpened {
   std::string pool{};
   Instant admitted_at{};  // When the run was launched, or got its first slot for this target.
   model::PipelineContextPtr pipeline{};
+  std::string canceled_by{};  // Not empty: it must not start, and is only followed to its end.
 };
 Instant admission_time(const store::OpenGroup& group, const store::Target& target);
 // Describes the target at `index` for a node that may already have the attempt.

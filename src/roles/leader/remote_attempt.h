@@ -40,6 +40,12 @@ struct RemoteRuns::Attempt {
 
   bool is_waiting() const { return phase < Phase::Running; }  // Counted in waiting_.
   bool has_ended() const { return phase > Phase::Running; }
+  bool has_started() const { return !opened.started_at.is_zero() || !last.started_at.is_zero(); }
+  bool is_canceled() const { return !stop_because.empty() && !is_withdrawn; }
+  // A stream that has not ended yet may have delivered it.
+  bool was_never_delivered() const {
+    return phase == Phase::Waiting && !may_run && stream == nullptr;
+  }
 
   void enter(Phase next) {
     switch (next) {

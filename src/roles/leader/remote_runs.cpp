@@ -45,6 +45,8 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   attempt.last = unstarted_execution(opened);
   attempt.ordered_at = services_.clock.steady();
   attempt.may_run = !opened.is_first_order;
+  if (!opened.canceled_by.empty())
+    attempt.stop_because = node::kCanceledByPrefix + opened.canceled_by;
   const runner::Backlog before = backlog(opened.node);
   const bool is_one_too_many =
       !attempt.may_run && before.is_unresponsive && runner::Admission::room(before, waiting()) == 0;
@@ -74,7 +76,7 @@ void RemoteRuns::order_next() {
   }
 }
 
-void RemoteRuns::order(Attempt& attempt) {
+void RemoteRuns::order(Attempt& attempt, bool is_reattach) {
   if (attempt.stream != nullptr || attempt.has_ended() || attempt.phase == Attempt::Phase::Moving)
     return;
   const std::string node = attempt.opened.node;
@@ -87,16 +89,20 @@ void RemoteRuns::order(Attempt& attempt) {
     return;
   }
   // A run that has started only has to be followed to its end.
-  const bool has_started =
-      !attempt.opened.started_at.is_zero() || !attempt.last.started_at.is_zero();
-  const needs::Needs needs = has_started ? needs::Needs() : services_.needs(attempt.opened);
+  const needs::Needs needs =
+      attempt.has_started() ? needs::Needs() : services_.needs(attempt.opened);
   if (const std::string why = needs::why_unfit(needs, peer->program()); !why.empty())
     return leave_unfit_node(attempt, "node " + node + " " + why + "; upgrade it");
+  // A dispatch would start a canceled run that the node does not have yet.
+  if (attempt.is_canceled() && !is_reattach) {
+    if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
+    return tell_to_stop(attempt);
+  }
   rpc::RunRequest request = make_run_request(attempt.opened, attempt.last, services_.identity());
   services_.adapt(&request.job, peer->max_version);
   if (!peer->has_journal()) needs::translate_for_dkron4(attempt.opened, &request.job);
   request.launch->required_version = needs::required_version(needs);
-  if (!std::exchange(attempt.has_expired, false) && attempt.is_waiting())
+  if (!std::exchange(attempt.has_expired, false) && attempt.is_waiting() && !is_reattach)
     request.launch->start_by = start_deadline(request.job, attempt.ordered_at);
   request.uses_dispatch_stream = peer->max_version >= state::kDispatchStreamVersion;
   if (services_.vault != nullptr)
@@ -257,11 +263,8 @@ void RemoteRuns::order_later(Attempt& attempt) {
   });
 }
 
-// A stream that has not ended yet may have brought it there.
 void RemoteRuns::offer_elsewhere(Attempt& attempt) {
-  const bool never_got_it = !attempt.may_run && attempt.stream == nullptr && !attempt.has_ended() &&
-                            attempt.stop_because.empty();
-  if (!never_got_it || attempt.phase == Attempt::Phase::Moving) return;
+  if (!attempt.was_never_delivered() || !attempt.stop_because.empty()) return;
   attempt.enter(Attempt::Phase::Moving);
   services_.on_unbegun(attempt.opened,
                        [this, node = attempt.opened.node, key = key_of(attempt.opened)] {
@@ -334,8 +337,15 @@ void RemoteRuns::tell_to_stop(Attempt& attempt) {
 // Without an answer, and when the run goes on, the node is told again at the next look.
 void RemoteRuns::on_stopped(Attempt& attempt, const Result<bool>& never_begins) {
   attempt.is_stopping = false;
-  if (never_begins && !attempt.starting_since) attempt.starting_since = services_.clock.steady();
-  if (!never_begins || !*never_begins || attempt.has_ended()) return;
+  if (!never_begins || attempt.has_ended()) return;
+  if (!attempt.starting_since) attempt.starting_since = services_.clock.steady();
+  if (!*never_begins) return order(attempt, /*is_reattach=*/true);
+  if (attempt.is_canceled() && attempt.has_started())
+    return give_up(attempt, attempt.stop_because + "; the node has no record of the run's start");
+  end_unstarted(attempt);
+}
+
+void RemoteRuns::end_unstarted(Attempt& attempt) {
   attempt.last.never_started = true;
   fail_unbegun(attempt, "canceled before it began: " + attempt.stop_because);
 }
@@ -362,6 +372,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
     attempt.stop_because = "the node did not start the run within " + format_duration(timeout);
     attempt.is_withdrawn = true;
   }
+  if (attempt.is_canceled() && attempt.was_never_delivered()) return end_unstarted(attempt);
   if (!attempt.stop_because.empty()) tell_to_stop(attempt);
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
   if (has_failed && !attempt.stop_because.empty()) {

@@ -7,8 +7,9 @@
 // stream's last message. An attempt is recorded as lost if its node is down or unreachable for
 // `lost_after`, and a later result replaces that record. An attempt that a failed node never
 // received moves to another node, or waits for one by `on_no_node`. One that a live node does not
-// start in that time, for example because its disk hangs, is withdrawn, unless it starts first. The
-// leader only; everything here is rebuilt from the replicated state. Main loop's thread.
+// start in that time, for example because its disk hangs, is withdrawn, unless it starts first. A
+// canceled one is dispatched only after its node has been told to stop it. The leader only;
+// everything here is rebuilt from the replicated state. Main loop's thread.
 #pragma once
 
 #include <algorithm>
@@ -127,7 +128,9 @@ class RemoteRuns {
   using Attempts = std::map<node::RunKey, std::unique_ptr<Attempt>>;
 
   void order_next();
-  void order(Attempt& attempt);
+  // `is_reattach`: the node has just said that it knows the attempt, so this cannot start it.
+  void order(Attempt& attempt, bool is_reattach = false);
+  void end_unstarted(Attempt& attempt);
   void await_dkron4_result(Attempt& attempt);
   void leave_unfit_node(Attempt& attempt, const std::string& why);
   void on_message(const std::string& node, const node::RunKey& key, model::Execution execution);
