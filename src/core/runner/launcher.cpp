@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/runner/due/barred_times.h"
 #include "core/runner/due/step_commands.h"
 #include "core/runner/node_choice.h"
 #include "core/runner/node_waits.h"
@@ -51,12 +52,6 @@ Result<std::optional<raft::Command>> renew_activation(const model::Job& job, con
 
 bool awaits_own_run(const state::JobSummary& summary, const model::Job& job) {
   return summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue");
-}
-
-Step missed_until(const Planned& planned, Instant first, Instant limit,
-                  scheduler::MissReason reason) {
-  return scheduler::missed_range(planned.schedule, first,
-                                 scheduler::newest_due(planned.schedule, first, limit), reason);
 }
 
 bool is_caused_by_delay(scheduler::MissReason reason) {
@@ -341,7 +336,8 @@ std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& s
     pending->push_back(Pending{summary.uid});
     return std::nullopt;
   }
-  if (const auto barred = barred_times(summary, planned, now)) {
+  const DecidedTimes decided{decided_.until, decided_until(summary.uid)};
+  if (const auto barred = barred_times(planned.schedule, summary.next, decided, pauses_, now)) {
     commands->push_back(miss_command(summary, *barred, now));
     pending->push_back(Pending{summary.uid});
     // The next time goes into the same proposal, or another job could take the key first.
@@ -465,31 +461,13 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
   return own == decided_.jobs.end() ? decided_.until : std::max(decided_.until, own->second);
 }
 
-// Times that must never run. They are recorded at once, also in a pause, because the next leader
-// may not learn of them.
-std::optional<Step> Launcher::barred_times(const state::JobSummary& summary, const Planned& planned,
-                                           Instant now) const {
-  using scheduler::MissReason;
-  // A limit far ahead of the clock is of a clock that was wrong.
-  const Instant decided = decided_until(summary.uid);
-  const Instant takeover = state::takeover_limit(pauses_, now);
-  if (summary.next <= takeover && decided_.until < takeover)
-    return missed_until(planned, summary.next, takeover, MissReason::Failover);
-  if (summary.next <= decided && decided - now <= state::kClockBack)
-    return missed_until(planned, summary.next, decided, MissReason::Restored);
-  if (const Instant skipped = state::skip_limit(pauses_, now); summary.next <= skipped)
-    return missed_until(planned, summary.next, skipped, MissReason::Paused);
-  return std::nullopt;
-}
-
 // Empty while the scheduler is paused. Nullopt while the job waits for a node.
 std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
                                                     const Planned& planned, Instant now) const {
   if (pauses_.has_pause()) return std::vector<Step>();
-  if (planned.is_estimate) {
-    return std::vector{
-        missed_until(planned, summary.next, now, scheduler::MissReason::UnknownTimeZone)};
-  }
+  using enum scheduler::MissReason;
+  if (planned.is_estimate)
+    return std::vector{missed_until(planned.schedule, summary.next, now, UnknownTimeZone)};
   const model::Job& job = *planned.job;
   const bool has_waited =
       held_.contains(summary.uid) || backlog_.has_delayed(summary.next, timetable_.awake_since());

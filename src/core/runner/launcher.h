@@ -136,8 +136,6 @@ class Launcher {
   std::optional<Wait> add_due_times(const state::JobSummary& summary, const Planned& planned,
                                     Instant now, std::vector<raft::Command>* commands,
                                     std::vector<Pending>* pending);
-  std::optional<scheduler::Step> barred_times(const state::JobSummary& summary,
-                                              const Planned& planned, Instant now) const;
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
