@@ -1,47 +1,10 @@
 // A canceled attempt must not start on a node that does not have it yet.
-#include "coordination/cluster/test_support.h"
-#include "roles/leader/remote_runs.h"
+#include "roles/leader/remote_runs_test_support.h"
 
 namespace dkron::leader {
 namespace {
 
-class CanceledRunsTest : public testing::Test {
- protected:
-  struct Report {
-    model::Execution execution;
-  };
-  CanceledRunsTest() { peers_.apply(cluster::testing_support::member("n1")); }
-  static state::AttemptOpened inherited() {
-    model::Job job;
-    job.uid = 5;
-    job.executor = "shell";
-    return {std::make_shared<const model::Job>(job), 100, "n1", 1, 9, Instant()};
-  }
-  static state::AttemptOpened first_order() {
-    state::AttemptOpened opened = inherited();
-    opened.is_first_order = true;
-    return opened;
-  }
-  model::Execution started() {
-    model::Execution execution;
-    execution.started_at = clock_.wall();
-    return execution;
-  }
-  cluster::testing_support::FakeClient::Run& last_run() { return *client_.runs.back(); }
-
-  cluster::testing_support::ManualClock clock_;
-  cluster::testing_support::ManualLoop loop_{clock_};
-  cluster::PeerTable peers_{clock_, "global"};
-  cluster::testing_support::FakeClient client_;
-  std::vector<Report> results_;
-  RemoteRuns runs_{{loop_, clock_, peers_, client_, [] { return raft::Identity(); }, seconds(60),
-                    [](std::uint64_t, const model::Execution&) {},
-                    [](std::uint64_t, const model::Execution&) {},
-                    [this](std::uint64_t, model::Execution result, const rpc::OnDone&) {
-                      results_.push_back({std::move(result)});
-                    },
-                    [](const state::AttemptOpened&, const Task& stays) { stays(); }}};
-};
+using CanceledRunsTest = RemoteRunsFixture;
 
 TEST_F(CanceledRunsTest, does_not_dispatch_a_run_again_after_it_is_canceled) {
   runs_.dispatch(first_order());
@@ -70,7 +33,7 @@ TEST_F(CanceledRunsTest, a_canceled_run_that_never_reached_its_node_is_not_lost)
 
 TEST_F(CanceledRunsTest, a_canceled_run_is_lost_if_its_node_has_forgotten_its_start) {
   runs_.dispatch(first_order());
-  last_run().handlers.on_message(started());
+  last_run().handlers.on_message(told(clock_.wall()));
   last_run().handlers.on_end(fail(ErrorCode::OutcomeUnknown, "the connection broke"));
   runs_.cancel("n1", {5, 100, 1}, "by me");
   runs_.on_peer_change("n1");
@@ -82,7 +45,7 @@ TEST_F(CanceledRunsTest, a_canceled_run_is_lost_if_its_node_has_forgotten_its_st
 }
 
 TEST_F(CanceledRunsTest, follows_an_inherited_canceled_run_only_if_its_node_has_it) {
-  state::AttemptOpened canceled = inherited();
+  state::AttemptOpened canceled = attempt();
   canceled.canceled_by = "me";
   runs_.dispatch(canceled);
   EXPECT_TRUE(client_.runs.empty());
@@ -95,7 +58,7 @@ TEST_F(CanceledRunsTest, follows_an_inherited_canceled_run_only_if_its_node_has_
 }
 
 TEST_F(CanceledRunsTest, a_canceled_run_is_lost_if_its_node_never_responds) {
-  state::AttemptOpened canceled = inherited();
+  state::AttemptOpened canceled = attempt();
   canceled.canceled_by = "me";
   runs_.dispatch(canceled);
   loop_.pass(seconds(61));
