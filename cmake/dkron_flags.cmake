@@ -57,7 +57,8 @@ find_program(MOLD mold)
 if(MOLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
 endif()
-add_link_options(LINKER:--gc-sections)
+# Debian's GCC passes --as-needed by itself, and that of conda-forge does not.
+add_link_options(LINKER:--gc-sections LINKER:--as-needed)
 
 # NDEBUG concerns the headers of libraries; DK_ASSERT stays on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")
