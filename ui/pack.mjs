@@ -1,6 +1,6 @@
 // Packs the files of a folder into one, which the program embeds (src/roles/api/pages reads it):
-// a line "name <tab> content type <tab> size <tab> compressed size" for each file, an empty line, then the
-// contents in this order, each as it is and compressed. Images have no compressed copy.
+// a line "name <tab> content type <tab> encoding <tab> size" for each file, an empty line, then the
+// contents in this order. The encoding is "gzip", or "identity" for images.
 // With --manual, the web UI's licences and size limit do not apply.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
@@ -51,10 +51,11 @@ for (const file of files) {
   const type = TYPES[file.split('.').pop()];
   if (!type) throw new Error(`pack: no content type is known for ${file}`);
   const plain = readFileSync(join(folder, file));
-  const packed = file.endsWith('.png') ? Buffer.alloc(0) : await compress(plain);
-  if (!file.endsWith('.txt') && !file.includes('later-')) loaded += packed.length;
-  head += `${file.split(sep).join('/')}\t${type}\t${plain.length}\t${packed.length}\n`;
-  contents.push(plain, packed);
+  const isImage = file.endsWith('.png');
+  const packed = isImage ? plain : await compress(plain);
+  if (!isImage && !file.endsWith('.txt') && !file.includes('later-')) loaded += packed.length;
+  head += `${file.split(sep).join('/')}\t${type}\t${isImage ? 'identity' : 'gzip'}\t${packed.length}\n`;
+  contents.push(packed);
 }
 if (isUi && loaded > LIMIT_BYTES) throw new Error(`pack: ${loaded} bytes, at most ${LIMIT_BYTES}`);
 writeFileSync(target, Buffer.concat([Buffer.from(`${head}\n`), ...contents]));

@@ -1,11 +1,13 @@
 #include "roles/api/pages/packed_files.h"
 
 #include <string>
+#include <utility>
 
 #include "lib/base/assert.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/numbers.h"
 #include "lib/net/http/gzip.h"
+#include "lib/net/http/gzip_decoder.h"
 
 namespace dkron::api {
 namespace {
@@ -29,6 +31,17 @@ std::string_view cut_field(std::string_view* text, char separator) {
   return part;
 }
 
+std::string decompress(std::string_view bytes) {
+  std::string plain;
+  net::GzipDecoder decoder;
+  const auto decoded = decoder.decode(bytes, [&plain](std::string_view part) {
+    plain += part;
+    return true;
+  });
+  DK_ASSERT(decoded && decoder.is_complete());
+  return plain;
+}
+
 }  // namespace
 
 // The format is described in ui/pack.mjs.
@@ -39,8 +52,8 @@ PackedFiles read_pack(std::string_view pack) {
   while (!head.empty()) {
     PackedFile& file = files[cut_field(&head, '\t')];
     file.content_type = cut_field(&head, '\t');
-    file.plain = cut(&pack, leading_number(cut_field(&head, '\t')));
-    file.compressed = cut(&pack, leading_number(cut_field(&head, '\n')));
+    file.is_gzip = cut_field(&head, '\t') == "gzip";
+    file.bytes = cut(&pack, leading_number(cut_field(&head, '\n')));
   }
   return files;
 }
@@ -55,8 +68,8 @@ net::Response packed_response(const PackedFile& file, const net::Request& reques
       {"Referrer-Policy", "no-referrer"},
       {"Vary", "Accept-Encoding"},
       {"Cache-Control", is_immutable ? "public, max-age=31536000, immutable" : "no-cache"}};
-  const bool takes_gzip = !file.compressed.empty() && net::accepts_gzip(request.headers);
-  const std::string_view body = takes_gzip ? file.compressed : file.plain;
+  const bool takes_gzip = file.is_gzip && net::accepts_gzip(request.headers);
+  std::string body = file.is_gzip && !takes_gzip ? decompress(file.bytes) : std::string(file.bytes);
   if (!is_immutable) {
     const std::string tag = '"' + std::to_string(checksum64(body)) + '"';
     response.headers.emplace_back("ETag", tag);
@@ -66,7 +79,7 @@ net::Response packed_response(const PackedFile& file, const net::Request& reques
     }
   }
   if (takes_gzip) response.headers.emplace_back("Content-Encoding", "gzip");
-  response.body = body;
+  response.body = std::move(body);
   return response;
 }
 

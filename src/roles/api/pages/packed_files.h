@@ -11,8 +11,8 @@ namespace dkron::api {
 
 struct PackedFile {
   std::string_view content_type;
-  std::string_view plain;
-  std::string_view compressed;  // Empty if the format is already compressed.
+  std::string_view bytes;
+  bool is_gzip = false;  // False if the format is already compressed.
 };
 using PackedFiles = std::map<std::string_view, PackedFile>;
 
