@@ -25,8 +25,13 @@ RUN cmake --preset release -DDKRON_TESTS=OFF -DDKRON_BENCH=OFF \
 FROM scratch AS bundle
 COPY --from=build /bundle /
 
+# Without the manual's files, which no browser can open in a container. Every server has the manual at /docs/.
+FROM ${BASE} AS files
+COPY --from=bundle / /bundle/
+RUN rm -rf /bundle/share/doc/dkron/html
+
 FROM ${BASE}
-COPY --from=bundle / /usr/local/
+COPY --from=files /bundle/ /usr/local/
 COPY packaging/healthcheck /usr/local/bin/dkron-healthcheck
 # A new volume gets the owner of its mount point. deploy/compose.yaml uses those in /dkron.setup.
 RUN echo 'dkron:x:65532:65532:dkron:/tmp:/bin/sh' >>/etc/passwd \
