@@ -25,7 +25,7 @@ RUN cmake --preset release -DDKRON_TESTS=OFF -DDKRON_BENCH=OFF \
 FROM scratch AS bundle
 COPY --from=build /bundle /
 
-# Without the manual's files, which no browser can open in a container. Every server has the manual at /docs/.
+# Removes the manual's files, which no browser can open in a container. Every server serves the manual at /docs/.
 FROM ${BASE} AS files
 COPY --from=bundle / /bundle/
 RUN rm -rf /bundle/share/doc/dkron/html

@@ -1,7 +1,6 @@
 #include "roles/api/pages/packed_files.h"
 
 #include <string>
-#include <utility>
 
 #include "lib/base/assert.h"
 #include "lib/base/checksum.h"
@@ -69,9 +68,9 @@ net::Response packed_response(const PackedFile& file, const net::Request& reques
       {"Vary", "Accept-Encoding"},
       {"Cache-Control", is_immutable ? "public, max-age=31536000, immutable" : "no-cache"}};
   const bool takes_gzip = file.is_gzip && net::accepts_gzip(request.headers);
-  std::string body = file.is_gzip && !takes_gzip ? decompress(file.bytes) : std::string(file.bytes);
   if (!is_immutable) {
-    const std::string tag = '"' + std::to_string(checksum64(body)) + '"';
+    const std::string tag =
+        '"' + std::to_string(checksum64(file.bytes)) + (takes_gzip ? "-gzip\"" : "\"");
     response.headers.emplace_back("ETag", tag);
     if (net::find_header(request.headers, "If-None-Match").find(tag) != std::string_view::npos) {
       response.status = 304;
@@ -79,7 +78,7 @@ net::Response packed_response(const PackedFile& file, const net::Request& reques
     }
   }
   if (takes_gzip) response.headers.emplace_back("Content-Encoding", "gzip");
-  response.body = std::move(body);
+  response.body = file.is_gzip && !takes_gzip ? decompress(file.bytes) : std::string(file.bytes);
   return response;
 }
 
