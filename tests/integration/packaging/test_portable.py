@@ -62,6 +62,8 @@ class Portable(unittest.TestCase):
 
         server = self.start("/opt/bin/dkron")
         self.assertRegex(self.result(server, "shell", "cat /etc/debian_version")["output"], r"\A13\.")
+        self.assertIn("Manual: file:///opt/share/doc/dkron/html/",
+                      self.result(server, "help", "env -i /opt/bin/dkron job --help")["output"])
         untrusted = self.result(server, "untrusted", **request)
         self.assertFalse(untrusted["success"])
         self.assertIn("certificate signed by unknown authority", untrusted["output"])

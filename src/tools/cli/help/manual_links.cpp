@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "agent/launcher.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/text/manual.h"
@@ -135,7 +136,8 @@ std::string_view section_of_detail(ErrorDetail detail, std::string_view otherwis
 // Empty if the program was not installed with its manual.
 std::string installed_link(std::string_view section) {
   std::error_code error;
-  const Path program = std::filesystem::read_symlink("/proc/self/exe", error);
+  const Path program =
+      agent::find_launcher().value_or(std::filesystem::read_symlink("/proc/self/exe", error));
   const Path directory = program.parent_path().parent_path() / "share/doc/dkron/html";
   if (error || !std::filesystem::is_directory(directory, error)) return "";
   return "file://" + directory.string() + manual_path(section).substr(section.find('/'));
