@@ -235,8 +235,16 @@ void Runner::dispatch(const store::DeletedRun& run) {
   auto job = std::make_shared<model::Job>();
   job->uid = run.uid();
   job->name = run.job_name();
-  services_.nodes.dispatch(
-      {std::move(job), run.group(), run.node(), run.attempt(), 0, Instant(), run.journal()});
+  services_.nodes.dispatch({.job = std::move(job),
+                            .group = run.group(),
+                            .node = run.node(),
+                            .attempt = run.attempt(),
+                            .scheduled_at = Instant(),
+                            .journal = run.journal(),
+                            .canceled_by = run.canceled_by()});
+  if (run.canceled_by().empty()) return;
+  services_.nodes.cancel(
+      {run.uid(), run.job_name(), run.group(), run.node(), run.attempt(), run.canceled_by()});
 }
 
 void Runner::on_change(const state::DeletedRunChanged& change) {

@@ -103,6 +103,23 @@ TEST_F(RunnerTest, leaves_out_the_runs_of_a_job_that_is_gone) {
   EXPECT_TRUE(taken_);
 }
 
+TEST_F(RunnerTest, a_cancellation_outlasts_the_deletion_of_the_job_and_an_election) {
+  leader_.bench.raise_version(state::kMaxClusterVersion);
+  open_runs(1);
+  store::CancelRunsCommand cancel;
+  cancel.set_uid(leader_.bench.state("a").uid());
+  cancel.set_by("me");
+  leader_.bench.apply(state::Kind::CancelRuns, cancel);
+  store::DeleteJobCommand removal;
+  removal.set_name("a");
+  leader_.bench.apply(state::Kind::DeleteJob, removal);
+  take_over();
+  ASSERT_EQ(leader_.nodes.dispatched.size(), 1U);
+  EXPECT_EQ(leader_.nodes.dispatched[0].canceled_by, "me");
+  ASSERT_EQ(leader_.nodes.canceled.size(), 1U);
+  EXPECT_EQ(leader_.nodes.canceled[0].by, "me");
+}
+
 TEST_F(RunnerTest, retries_and_children_that_wait_are_taken_over_too) {
   auto parent = job_named("p");
   parent.set_retries(1);

@@ -17,6 +17,8 @@ namespace {
 // Of one job. Further attempts are not listed, so they do not keep a new job from running.
 constexpr int kDeletedRunsLimit = 4'096;
 
+constexpr ClusterVersion kKeptCancellationVersion = 11;
+
 std::string deleted_runs_of(std::uint64_t uid) {
   std::string key(keys::kDeletedRunsByUid);
   keys::append_u64(&key, uid);
@@ -63,6 +65,7 @@ Result<void> mark_runs_outdated(Txn& txn, const store::JobState& state) {
 
 Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job) {
   DK_ASSIGN(const auto groups, groups_to_outlive(txn, job.state));
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   store::DeletedRuns runs;
   for (const store::OpenGroup& group : groups) {
     for (const store::Target& target : group.targets()) {
@@ -74,6 +77,7 @@ Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job) {
       run->set_attempt(target.attempt());
       run->set_journal(target.journal());
       run->set_pool(target.pool());
+      if (version >= kKeptCancellationVersion) run->set_canceled_by(target.canceled_by());
       run->set_job_name(job.definition.name());
       run->set_concurrency_key(job.definition.concurrency_key());
       run->set_counts_by_node(job.definition.concurrency_scope() == "node");
