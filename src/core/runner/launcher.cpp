@@ -37,19 +37,6 @@ constexpr DueQueue::LaneId kHeldLane = UINT64_MAX;
 // Were they different, new activations would be asked for and not given.
 static_assert(scheduler::Scheduler::kClockBack == state::kClockBack);
 
-// Stored activations may lie in a future that will not come for long. A job without a usable
-// schedule has none.
-Result<std::optional<raft::Command>> renew_activation(const model::Job& job, const TimeZone& zone,
-                                                      Instant now) {
-  // corrected_next() continues after the last outcome, whereas this would skip the times until now.
-  if (!job.next.is_zero() && job.next <= job.last_instant && job.last_instant <= now)
-    return std::nullopt;
-  auto schedule = model::parse_schedule(job, zone);
-  if (!schedule) return std::nullopt;
-  return set_next_command(job.uid, job.schedule_revision,
-                          model::next_activation(job, *schedule, now), now, true);
-}
-
 bool awaits_own_run(const state::JobSummary& summary, const model::Job& job) {
   return summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue");
 }
@@ -324,6 +311,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (wait->needs_facts) return load({summary.uid});
   if (wait->full_node) return hold_back(summary.uid, *wait->full_node, wait->targets);
   put_off(summary.uid, wait->until);
+  // Otherwise the first job to see a returning node would take the key, whatever its time.
+  if (wait->awaits_node && !planned.job->concurrency_key.empty())
+    timetable_.wake_on_node_change(summary.uid);
 }
 
 // Either adds commands, whose outcome has the job planned again, or returns what it waits for.
@@ -354,7 +344,7 @@ std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& s
     if (summary.node_window_s > 0 && !summary.is_held)
       services_.node_waits->note(summary.uid, services_.clock.steady());
     catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
-    return Wait{now + kNodePollInterval};
+    return Wait{.until = now + kNodePollInterval, .awaits_node = true};
   }
   std::vector<Step>& steps = *plan;
   if (steps.empty()) {
@@ -382,7 +372,7 @@ std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& s
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < timetable_.awake_since();
   if (was_missed && targets.empty() && may_nodes_return(now - timetable_.awake_since()))
-    return Wait{now + kReviewPause};
+    return Wait{.until = now + kReviewPause, .awaits_node = true};
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
     return Wait{now + kRetryPause};
   if (was_missed && last.late && is_paced && !replays_.take(summary.uid))

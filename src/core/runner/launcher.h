@@ -111,7 +111,8 @@ class Launcher {
   };
   // What a due job waits for before it is planned again.
   struct Wait {
-    Instant until{};  // See put_off(). Used only if nothing below is set.
+    Instant until{};  // See put_off(). Unused with `needs_facts` or `full_node`.
+    bool awaits_node = false;
     bool needs_facts = false;
     std::optional<std::string> full_node{};
     std::size_t targets = 0;  // Of the launch that `full_node` has no room for.

@@ -129,6 +129,46 @@ TEST_F(StartRulesTest, a_catch_up_keeps_its_place_on_the_key_after_the_machine_h
   EXPECT_EQ(started(), "aba");
 }
 
+class ReturningNode : public StartRulesTest, public testing::WithParamInterface<const char*> {
+ protected:
+  // `a` polls for a node at 10.75 s or 11.25 s. The node returns at 10.9 s, and `b` is due at 11 s.
+  void return_between_polls() {
+    pause();
+    save("a", kQueueOnKey + GetParam(), 1);
+    pass_until(10);
+    leader_.loop.pass(milliseconds(250));
+    leader_.nodes.dead = {"n1"};
+    resume();
+    for (const int step_ms : {0, 500, 150}) {
+      leader_.loop.pass(milliseconds(step_ms));
+      settle();
+    }
+    leader_.nodes.dead.clear();
+    leader_.loop.pass(milliseconds(100));
+    settle();
+  }
+};
+
+TEST_P(ReturningNode, the_time_that_has_waited_for_it_gets_the_key_first) {
+  save("b", kQueueOnKey, 11);
+  return_between_polls();
+  EXPECT_EQ(started(), "a");
+  finish_last();
+  EXPECT_EQ(started(), "ab");
+}
+
+TEST_P(ReturningNode, that_holds_if_more_jobs_are_due_than_fit_in_one_proposal) {
+  save("b", kQueueOnKey, 11);
+  for (std::size_t i = 0; i < Launcher::kBatchJobs; ++i) save(std::to_string(i), "", 11);
+  return_between_polls();
+  EXPECT_TRUE(started().contains('a'));
+  EXPECT_FALSE(started().contains('b'));
+}
+
+INSTANTIATE_TEST_SUITE_P(Waits, ReturningNode,
+                         testing::Values("", " wait_for_node_ns: 60000000000",
+                                         " missed_runs <policy: ALL window_ns: 60000000000>"));
+
 class RefusedLaunches : public StartRulesTest, public testing::WithParamInterface<int> {
  protected:
   void refuse_proposals_for(Duration time) {

@@ -55,6 +55,7 @@ class RecordingNodes final : public Nodes {
     if (!is_alive(node) || is_drained(node)) return {};
     return {{node, journal}};
   }
+  std::uint64_t revision() const override { return dead.size() + drained.size(); }
   std::uint64_t journal_of(const std::string&) const override { return journal; }
   std::uint32_t limit_of(const std::string&) const override { return limit; }
   bool is_alive(const std::string& node) const override { return dead.count(node) == 0; }

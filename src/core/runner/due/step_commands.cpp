@@ -1,5 +1,6 @@
 #include "core/runner/due/step_commands.h"
 
+#include "core/runner/planned_jobs.h"
 #include "core/state/commands.h"
 #include "domain/model/rows.h"
 
@@ -52,6 +53,17 @@ store::LaunchCommand launch_command(const state::JobSummary& job, const Step& st
   command.set_late(step.late);
   set_time(command.mutable_now(), now);
   return command;
+}
+
+Result<std::optional<raft::Command>> renew_activation(const model::Job& job, const TimeZone& zone,
+                                                      Instant now) {
+  // corrected_next() continues after the last outcome, whereas this would skip the times until now.
+  if (!job.next.is_zero() && job.next <= job.last_instant && job.last_instant <= now)
+    return std::nullopt;
+  auto schedule = model::parse_schedule(job, zone);
+  if (!schedule) return std::nullopt;
+  return set_next_command(job.uid, job.schedule_revision,
+                          model::next_activation(job, *schedule, now), now, true);
 }
 
 }  // namespace dkron::runner
