@@ -213,6 +213,8 @@ std::optional<IncidentStep> IncidentPlanner::follow_outage(const View& view,
   if (is_accepted) {
     step.message.reset();
     step.incident.set_title(alert->title());
+  } else if (is_open && alert) {
+    step.message = AlertMessage::UPDATE;
   }
   step.incident.set_severity(std::uint32_t(alerts::Severity::Critical));
   step.incident.set_was_down(true);

@@ -144,6 +144,15 @@ TEST_F(Planning, an_outage_takes_over_the_message_of_a_survivor_and_lists_its_co
   EXPECT_EQ(pass(minutes(1)), "RESOLVED outage");
 }
 
+TEST_F(Planning, a_second_outage_that_no_survivor_could_report_updates_the_open_incident) {
+  problems_ = {owed_by("a", kOutageIncident)};
+  EXPECT_EQ(pass(minutes(1)), "OPEN outage");
+  problems_.clear();
+  ended_ = {wall(), store::OutageAlert()};
+  EXPECT_EQ(pass(seconds(2)), "UPDATE outage");
+  EXPECT_EQ(pass(minutes(1)), "RESOLVED outage");
+}
+
 TEST_F(Planning, an_outage_does_not_resolve_the_job_whose_cause_it_replaces) {
   problems_ = {owed_by("a")};
   EXPECT_EQ(pass(minutes(1)), "OPEN job/a");
