@@ -17,4 +17,10 @@ inline std::optional<Path> find_launcher() {
   return directory.parent_path().parent_path() / "bin" / "dkron";
 }
 
+// The file that users start: the launcher, or else this program. Empty if that is unknown.
+inline Path find_installed_program() {
+  std::error_code error;
+  return find_launcher().value_or(std::filesystem::read_symlink("/proc/self/exe", error));
+}
+
 }  // namespace dkron::agent

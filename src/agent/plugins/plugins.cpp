@@ -58,9 +58,7 @@ void override_plugin(plugin::Plugin& plugin) {
 
 std::vector<plugin::PluginFile> find_plugins(const config::Config& config,
                                              std::vector<std::string>* warnings) {
-  std::error_code error;
-  const Path program =
-      find_launcher().value_or(std::filesystem::read_symlink("/proc/self/exe", error));
+  const Path program = find_installed_program();
   return plugin::find_plugins(
       {config.config_dir / "plugins", program.parent_path(), config.plugin_dir}, warnings);
 }

@@ -136,10 +136,9 @@ std::string_view section_of_detail(ErrorDetail detail, std::string_view otherwis
 // Empty if the program was not installed with its manual.
 std::string installed_link(std::string_view section) {
   std::error_code error;
-  const Path program =
-      agent::find_launcher().value_or(std::filesystem::read_symlink("/proc/self/exe", error));
+  const Path program = agent::find_installed_program();
   const Path directory = program.parent_path().parent_path() / "share/doc/dkron/html";
-  if (error || !std::filesystem::is_directory(directory, error)) return "";
+  if (program.empty() || !std::filesystem::is_directory(directory, error)) return "";
   return "file://" + directory.string() + manual_path(section).substr(section.find('/'));
 }
 
