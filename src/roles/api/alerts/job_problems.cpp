@@ -7,6 +7,7 @@
 #include "core/runner/deadlines/forecaster.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/machine.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -93,7 +94,7 @@ class ProblemReader {
                                         ? store::JobDeadlines()
                                         : state::read_message<store::JobDeadlines>(
                                               view_.reader(), state::deadlines_key(uid)));
-    add_recent_miss(deadlines, base, problems);
+    DK_TRY(add_recent_miss(deadlines, base, problems));
     const state::JobSummary summary = state::summarize(job->definition, job->state);
     for (const ProblemRule& rule : kProblemRules) {
       if (!has_trouble(summary, rule.trouble, {})) continue;
@@ -115,14 +116,14 @@ class ProblemReader {
     store::Deadline deadline;
     deadline.set_scheduled_at(miss.alert.scheduled_at.unix_nanos());
     deadline.set_finish_by(miss.alert.at.unix_nanos());
-    add_past_miss(deadline, miss.alert.at,
-                  {.key = key,
-                   .job = alerts::audience_of(*miss.job),
-                   .uid = miss.alert.uid,
-                   .families = {key},
-                   .title = miss.job->name + " missed its deadline for " +
-                            time_text(deadline.scheduled_at()) + ": it finished late"},
-                  problems);
+    Problem problem{.key = key,
+                    .job = alerts::audience_of(*miss.job),
+                    .uid = miss.alert.uid,
+                    .families = {key},
+                    .title = miss.job->name + " missed its deadline for " +
+                             time_text(deadline.scheduled_at()) + ": it finished late"};
+    problem.expires_at = end_of_miss(deadline, miss.alert.at);
+    add_past_miss(deadline, std::move(problem), problems);
   }
 
  private:
@@ -192,29 +193,39 @@ class ProblemReader {
   }
 
   // For a miss that the job's `deadline_status` does not show, or no longer shows.
-  void add_recent_miss(const store::JobDeadlines& row, Problem problem,
-                       leader::Problems* problems) const {
+  Result<void> add_recent_miss(const store::JobDeadlines& row, Problem problem,
+                               leader::Problems* problems) const {
     const bool is_last = row.last().scheduled_at() == row.reported_miss().scheduled_at();
     const store::Deadline& miss = is_last ? row.last() : row.reported_miss();
     const Instant reported_at = Instant::from_unix_nanos(row.miss_reported_at());
     if (!row.has_reported_miss() || (is_last && state::is_last_unfinished(row)) ||
         reported_at > now_ + state::kClockBack)
-      return;
+      return {};
+    // Whoever has dismissed the time knows of the miss, so an outage need not prolong it.
+    DK_ASSIGN(const bool is_dismissed,
+              state::was_dismissed(view_.reader(), miss.root_uid(), miss.scheduled_at()));
+    problem.expires_at =
+        is_dismissed ? reported_at + kAfterMissedDeadline : end_of_miss(miss, reported_at);
     problem.title = problem.job.name + " missed its deadline of " + time_text(miss.finish_by()) +
                     (miss.finished_at() != 0
                          ? ": it finished at " + time_text(miss.finished_at())
                          : ": its time " + time_text(miss.scheduled_at()) + " had not succeeded");
-    add_past_miss(miss, reported_at, std::move(problem), problems);
+    add_past_miss(miss, std::move(problem), problems);
+    return {};
   }
 
-  void add_past_miss(const store::Deadline& miss, Instant reported_at, Problem problem,
-                     leader::Problems* problems) const {
+  Instant end_of_miss(const store::Deadline& miss, Instant reported_at) const {
     const Instant scheduled_at = Instant::from_unix_nanos(miss.scheduled_at());
-    problem.expires_at = reported_at + kAfterMissedDeadline;
+    Instant end = reported_at + kAfterMissedDeadline;
     for (const PastOutage& outage : outages_.all()) {
       if (outage.overlaps(scheduled_at, reported_at + kAfterMissedDeadline))
-        problem.expires_at = std::max(problem.expires_at, outage.until + kAfterOutage);
+        end = std::max(end, outage.until + kAfterOutage);
     }
+    return end;
+  }
+
+  void add_past_miss(const store::Deadline& miss, Problem problem,
+                     leader::Problems* problems) const {
     if (problem.expires_at <= now_) return;
     if (is_cost_of_outage(miss)) problem.key = leader::kOutageIncident;
     problem.kind = Problem::Kind::DeadlineMissed;

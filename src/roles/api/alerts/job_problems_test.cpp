@@ -4,6 +4,7 @@
 
 #include "core/state/alerts/alert_rows.h"
 #include "core/state/deadlines/deadline_rows.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/test_support.h"
 #include "outages.pb.h"
 
@@ -68,6 +69,25 @@ TEST_F(JobProblemsTest, the_alert_about_an_outage_can_be_reported_first) {
   report_alert();
   report_outage_of_29_seconds();
   EXPECT_EQ(incident(), "outage");
+}
+
+TEST_F(JobProblemsTest, an_outage_does_not_prolong_a_miss_whose_time_was_dismissed) {
+  store::JobDeadlines row;
+  row.mutable_reported_miss()->set_root_uid(uid_);
+  row.mutable_reported_miss()->set_scheduled_at(time_at(10).unix_nanos());
+  row.mutable_reported_miss()->set_finish_by(time_at(15).unix_nanos());
+  row.set_miss_reported_at(time_at(15).unix_nanos());
+  bench_.store.batch().put(state::deadlines_key(uid_), row.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  report_outage_of_29_seconds();
+  EXPECT_EQ(incident(), "job/a");
+
+  store::OwedClosures closures;
+  closures.add_list()->set_first(time_at(10).unix_nanos());
+  closures.mutable_list(0)->set_last(time_at(10).unix_nanos());
+  bench_.store.batch().put(state::owed_closures_key(uid_), closures.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  EXPECT_EQ(incident(), "");
 }
 
 TEST_F(JobProblemsTest, jobs_that_wait_for_a_node_share_an_incident) {
