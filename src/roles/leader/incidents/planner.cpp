@@ -110,7 +110,8 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
       steps.push_back({nullptr, incident, incident.sequence(), std::nullopt, true});
     }
   }
-  const std::vector<KeyedProblem> problems = assign_keys(view.problems);
+  std::vector<KeyedProblem> problems = assign_keys(view.problems);
+  keep_keys_of_misses(&problems);
   for (const alerts::Destination& destination : view.destinations) {
     if (destination.row().disabled()) continue;
     ProblemGroups& own = groups[destination.name()];
@@ -131,6 +132,23 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
   std::ranges::stable_partition(
       steps, [](const IncidentStep& step) { return step.incident.key() == kOutageIncident; });
   return steps;
+}
+
+// A missed deadline counts for a while after the work is settled. It stays in the incident of its
+// cause meanwhile, or settling the work would open a new critical incident.
+void IncidentPlanner::keep_keys_of_misses(std::vector<KeyedProblem>* problems) {
+  const auto before = std::exchange(misses_, {});
+  for (auto& [problem, key] : *problems) {
+    if (problem->kind != Problem::Kind::DeadlineMissed) continue;
+    const auto known = before.find(problem->uid);
+    const bool is_same_miss =
+        known != before.end() && !problem->expires_at.is_zero() &&
+        (known->second.expires_at.is_zero() || known->second.expires_at == problem->expires_at);
+    const bool keeps_key = is_same_miss && *key == problem->families.front();
+    const auto [miss, is_first] = misses_.try_emplace(
+        problem->uid, Miss{keeps_key ? known->second.key : *key, problem->expires_at});
+    if (is_first) key = &miss->second.key;
+  }
 }
 
 bool IncidentPlanner::has_lasted(const View& view, const Subject& subject, const char* condition,

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "domain/alerts/silence.h"
+#include "roles/leader/incidents/grouping.h"
 #include "roles/leader/incidents/problem.h"
 
 namespace dkron::leader {
@@ -79,8 +80,13 @@ class IncidentPlanner {
     Duration at{0};
     Duration took{0};
   };
+  struct Miss {
+    std::string key;     // Of its incident.
+    Instant expires_at;  // Zero while its work is unsettled.
+  };
   struct Subject;
 
+  void keep_keys_of_misses(std::vector<KeyedProblem>* problems);
   bool has_lasted(const View& view, const Subject& subject, const char* condition, Duration length);
   std::optional<IncidentStep> plan_incident(const View& view, const Subject& subject);
   IncidentStep open(const View& view, const Subject& subject) const;
@@ -92,6 +98,7 @@ class IncidentPlanner {
   std::map<std::pair<Name, std::string>, Duration> since_;
   std::map<std::pair<Name, std::string>, Duration> still_since_;
   std::map<Name, Cleared> cleared_;
+  std::map<std::uint64_t, Miss> misses_;  // The missed deadlines of the last plan, by job.
 };
 
 }  // namespace dkron::leader

@@ -153,6 +153,16 @@ TEST_F(Planning, a_second_outage_that_no_survivor_could_report_updates_the_open_
   EXPECT_EQ(pass(minutes(1)), "RESOLVED outage");
 }
 
+TEST_F(Planning, a_missed_deadline_stays_in_its_incident_when_the_work_is_settled) {
+  problems_ = {owed_by("a", kNoNodeIncident), deadline_below("a", "c", true)};
+  EXPECT_EQ(pass(seconds(10)), "OPEN jobs_without_node");
+  problems_ = {deadline_below("a", "c", true)};
+  problems_[0].expires_at = wall() + seconds(20);
+  EXPECT_EQ(pass(seconds(20)), "");
+  problems_[0].expires_at = wall() + seconds(30);  // Another deadline, which has no such cause.
+  EXPECT_EQ(pass(seconds(30)), "OPEN job/a, RESOLVED jobs_without_node");
+}
+
 TEST_F(Planning, an_outage_does_not_resolve_the_job_whose_cause_it_replaces) {
   problems_ = {owed_by("a")};
   EXPECT_EQ(pass(minutes(1)), "OPEN job/a");
