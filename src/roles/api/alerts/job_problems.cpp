@@ -103,6 +103,7 @@ class ProblemReader {
         problem.key = leader::kOutageIncident;
       if (rule.trouble == Trouble::NoNode) problem.key = leader::kNoNodeIncident;
       if (rule.trouble == Trouble::DeadlineMissed) {
+        problem.missed_time_ns = deadlines.last().scheduled_at();
         DK_ASSIGN(problem.is_unconfirmed, has_passed_before_restore(deadlines.last()));
       }
       DK_TRY(add_trouble(*job, rule, std::move(problem), problems));
@@ -228,6 +229,7 @@ class ProblemReader {
                      leader::Problems* problems) const {
     if (problem.expires_at <= now_) return;
     if (is_cost_of_outage(miss)) problem.key = leader::kOutageIncident;
+    problem.missed_time_ns = miss.scheduled_at();
     problem.kind = Problem::Kind::DeadlineMissed;
     problem.event = alerts::Event::Deadline;
     problem.severity = alerts::Severity::Critical;

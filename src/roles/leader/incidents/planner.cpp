@@ -134,20 +134,16 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
   return steps;
 }
 
-// A missed deadline counts for a while after the work is settled. It stays in the incident of its
-// cause meanwhile, or settling the work would open a new critical incident.
+// A missed deadline outlasts the owed work that has caused it, and stays in that work's incident.
+// Otherwise, settling the work would open a new critical incident.
 void IncidentPlanner::keep_keys_of_misses(std::vector<KeyedProblem>* problems) {
-  const auto before = std::exchange(misses_, {});
+  const auto before = std::exchange(keys_of_misses_, {});
   for (auto& [problem, key] : *problems) {
     if (problem->kind != Problem::Kind::DeadlineMissed) continue;
-    const auto known = before.find(problem->uid);
-    const bool is_same_miss =
-        known != before.end() && !problem->expires_at.is_zero() &&
-        (known->second.expires_at.is_zero() || known->second.expires_at == problem->expires_at);
-    const bool keeps_key = is_same_miss && *key == problem->families.front();
-    const auto [miss, is_first] = misses_.try_emplace(
-        problem->uid, Miss{keeps_key ? known->second.key : *key, problem->expires_at});
-    if (is_first) key = &miss->second.key;
+    const Miss miss(problem->uid, problem->missed_time_ns);
+    const bool has_cause = key != &problem->key;
+    if (!has_cause && !before.contains(miss)) continue;
+    key = &keys_of_misses_.try_emplace(miss, has_cause ? *key : before.at(miss)).first->second;
   }
 }
 
@@ -231,13 +227,16 @@ std::optional<IncidentStep> IncidentPlanner::follow_outage(const View& view,
   if (is_accepted) {
     step.message.reset();
     step.incident.set_title(alert->title());
-  } else if (is_open && alert) {
+  } else if (is_open) {
     step.message = AlertMessage::UPDATE;
+    step.incident.clear_event();
+    step.incident.set_sent_at_ns(view.wall.unix_nanos());
+    raise_marks(subject.group, &step.incident);
   }
   step.incident.set_severity(std::uint32_t(alerts::Severity::Critical));
   step.incident.set_was_down(true);
   // The receiver may take our message for a duplicate of "no leader".
-  step.incident.set_is_outdated(is_open || alert.has_value());
+  step.incident.set_is_outdated(alert.has_value());
   return step;
 }
 

@@ -2,8 +2,8 @@
 // decides which messages are due.
 //
 // It follows the state, not events, so a failover, a new destination and the end of a silence need
-// no rules of their own. It remembers only for how long something has been so. It has no clock and
-// does no I/O. Not thread-safe.
+// no rules of their own. It remembers only how long each condition has held, and the incident of
+// each missed deadline. It has no clock and does no I/O. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -80,10 +80,7 @@ class IncidentPlanner {
     Duration at{0};
     Duration took{0};
   };
-  struct Miss {
-    std::string key;     // Of its incident.
-    Instant expires_at;  // Zero while its work is unsettled.
-  };
+  using Miss = std::pair<std::uint64_t, std::int64_t>;  // A job and a scheduled time.
   struct Subject;
 
   void keep_keys_of_misses(std::vector<KeyedProblem>* problems);
@@ -98,7 +95,8 @@ class IncidentPlanner {
   std::map<std::pair<Name, std::string>, Duration> since_;
   std::map<std::pair<Name, std::string>, Duration> still_since_;
   std::map<Name, Cleared> cleared_;
-  std::map<std::uint64_t, Miss> misses_;  // The missed deadlines of the last plan, by job.
+  // The missed deadlines of the last plan that owed work has caused, with their incidents' keys.
+  std::map<Miss, std::string> keys_of_misses_;
 };
 
 }  // namespace dkron::leader

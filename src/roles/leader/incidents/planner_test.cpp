@@ -153,14 +153,37 @@ TEST_F(Planning, a_second_outage_that_no_survivor_could_report_updates_the_open_
   EXPECT_EQ(pass(minutes(1)), "RESOLVED outage");
 }
 
+TEST_F(Planning, a_second_outage_without_a_survivor_updates_the_open_incident_once) {
+  problems_ = {owed_by("a", kOutageIncident)};
+  EXPECT_EQ(pass(minutes(1)), "OPEN outage");
+  problems_.push_back(owed_by("b", kOutageIncident));
+  ended_ = {wall()};
+  EXPECT_EQ(pass(hours(1)), "UPDATE outage");
+  problems_.clear();
+  ended_ = {wall()};
+  EXPECT_EQ(pass(minutes(1)), "UPDATE outage, RESOLVED outage");
+}
+
 TEST_F(Planning, a_missed_deadline_stays_in_its_incident_when_the_work_is_settled) {
   problems_ = {owed_by("a", kNoNodeIncident), deadline_below("a", "c", true)};
   EXPECT_EQ(pass(seconds(10)), "OPEN jobs_without_node");
   problems_ = {deadline_below("a", "c", true)};
+  EXPECT_EQ(pass(seconds(2)), "");  // The deadline is reviewed a moment later.
   problems_[0].expires_at = wall() + seconds(20);
   EXPECT_EQ(pass(seconds(20)), "");
   problems_[0].expires_at = wall() + seconds(30);  // Another deadline, which has no such cause.
+  ++problems_[0].missed_time_ns;
   EXPECT_EQ(pass(seconds(30)), "OPEN job/a, RESOLVED jobs_without_node");
+}
+
+TEST_F(Planning, settling_the_work_does_not_move_a_missed_deadline_to_an_earlier_outage) {
+  Problem miss = deadline_below("a", "c", true);
+  miss.key = kOutageIncident;
+  problems_ = {owed_by("a"), miss};
+  EXPECT_EQ(pass(seconds(10)), "OPEN job/a");
+  miss.expires_at = wall() + seconds(20);
+  problems_ = {miss};
+  EXPECT_EQ(pass(seconds(20)), "");
 }
 
 TEST_F(Planning, an_outage_does_not_resolve_the_job_whose_cause_it_replaces) {

@@ -52,6 +52,7 @@ struct Problem {
   std::vector<std::string> families{};
   bool is_effect = false;  // If its root's work is owed for a shared cause, it has that cause too.
   Instant expires_at{};    // If it is already over, and counts only for long enough to be reported.
+  std::int64_t missed_time_ns = 0;  // The scheduled time whose deadline was missed.
 
   // About the cluster, or about what is already over.
   std::string title{};
