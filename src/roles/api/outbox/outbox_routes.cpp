@@ -68,6 +68,18 @@ void write_delivery(JsonWriter& json, const store::Notification& notification,
   json.end();
 }
 
+// For a notification that no leader has addressed yet. Only an incident's destination is known.
+Result<void> add_first_delivery(const store::Reader& reader, store::Notification* notification) {
+  store::Delivery& delivery = *notification->add_deliveries();
+  if (!notification->is_ordered()) return {};
+  const std::string key =
+      state::notification_key(notification->id(), state::kNotificationEventRows);
+  DK_ASSIGN(const auto event, state::read_message<store::NotificationEvent>(reader, key));
+  if (event.has_incident())
+    delivery.set_channel(alerts::channel_of(event.incident().destination()));
+  return {};
+}
+
 Result<std::string> list_deliveries(const store::Reader& reader, Exchange& exchange) {
   const Page page = read_page(exchange, kDeliveryPageLength);
   if (page.length() > kDeliveryPageLimit)
@@ -87,7 +99,7 @@ Result<std::string> list_deliveries(const store::Reader& reader, Exchange& excha
   for (store::Notification& one : notifications) {
     if (!job.empty() && one.job_name() != job) continue;
     if (!may_see_notification(exchange.grant(), one.job_name())) continue;
-    if (one.deliveries().empty()) one.add_deliveries();  // No leader has addressed it yet.
+    if (one.deliveries().empty()) DK_TRY(add_first_delivery(reader, &one));
     for (store::Delivery& delivery : *one.mutable_deliveries()) {
       if (delivery.state() == store::Delivery::DONE) continue;
       hide_foreign_destination(exchange.grant(), &delivery);
