@@ -144,11 +144,14 @@ void Serf::join(const std::vector<Endpoint>& endpoints, bool ignore_old,
   progress->waiting = endpoints.size() + 1;
   progress->done = std::move(done);
   ++joins_;
-  if (ignore_old) ++joins_ignoring_old_;
+  if (ignore_old) {
+    ++joins_ignoring_old_;
+    if (!held_events_) held_events_.emplace();
+  }
   const auto on_joined = [this, progress, ignore_old] {
     if (--progress->waiting > 0) return;
     --joins_;
-    if (ignore_old) --joins_ignoring_old_;
+    if (ignore_old && --joins_ignoring_old_ == 0) release_held_events(0);
     // A join that ends while we leave must not contradict that.
     if (progress->reached > 0 && phase_ == Phase::Running) broadcast_join();
     mailbox_.post([progress] {
@@ -193,7 +196,7 @@ Result<> Serf::send_event(std::string_view name, std::string_view payload, bool 
     return fail(ErrorCode::TooLarge,
                 "the event is larger than " + std::to_string(limit) + " bytes");
   }
-  on_message(event);
+  if (events_.admit(event)) deliver(event);
   broadcast(SerfBroadcasts::Kind::Event, std::move(message));
   return {};
 }

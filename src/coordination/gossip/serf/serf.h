@@ -179,6 +179,9 @@ class Serf final : private Delegate {
   bool on_message(const Query& query);
   bool on_message(const QueryResponse& response);
   bool on_message(const Relay& relay);
+  void deliver(const UserEvent& event);
+  // Stops holding events, and delivers those from `since` on.
+  void release_held_events(LamportTime since);
   void broadcast(SerfBroadcasts::Kind kind, std::string message);
   void broadcast_join();
   void merge_intents(const SerfState& state);
@@ -206,6 +209,9 @@ class Serf final : private Delegate {
   Counters counters_;
   int joins_ = 0;               // Running ones.
   int joins_ignoring_old_ = 0;  // Of these.
+  // Gossip can overtake the reply to a join, which says which events are old. Up to `event_buffer`
+  // events wait here for that reply. Set only while one is awaited.
+  std::optional<std::vector<UserEvent>> held_events_;
 
   Mailbox mailbox_;
   MemberCoalescer member_events_;

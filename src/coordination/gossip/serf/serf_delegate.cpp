@@ -107,6 +107,24 @@ void Serf::broadcast_join() {
 
 bool Serf::on_message(const UserEvent& event) {
   if (!events_.admit(event)) return false;
+  if (!held_events_) {
+    deliver(event);
+    return true;
+  }
+  held_events_->push_back(event);
+  if (held_events_->size() >= options_.event_buffer) release_held_events(0);
+  return true;
+}
+
+void Serf::release_held_events(LamportTime since) {
+  const auto held = std::exchange(held_events_, std::nullopt);
+  if (!held || phase_ == Phase::Stopped) return;
+  for (const UserEvent& event : *held) {
+    if (event.time >= since) deliver(event);
+  }
+}
+
+void Serf::deliver(const UserEvent& event) {
   ++counters_.events;
   if (env_.observer != nullptr) env_.observer->on_event(event.name);
   if (event.may_coalesce) {
@@ -116,7 +134,6 @@ bool Serf::on_message(const UserEvent& event) {
       if (handlers_.on_user_event) handlers_.on_user_event(event);
     });
   }
-  return true;
 }
 
 bool Serf::on_message(const QueryResponse& response) {
@@ -174,8 +191,10 @@ void Serf::merge_remote_state(std::string_view bytes, bool is_join) {
 
   merge_intents(*state);
 
-  if (is_event_time_true && is_join && joins_ignoring_old_ > 0)
+  if (is_event_time_true && is_join && joins_ignoring_old_ > 0) {
     events_.ignore_before(state->event_time);
+    release_held_events(state->event_time);
+  }
   for (const auto& slot : state->events) {
     if (!slot) continue;
     for (const SerfState::Event& event : slot->events) {

@@ -1,6 +1,8 @@
 // User events: once each, in any order, and what is too old.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "coordination/gossip/test_cluster.h"
 
 namespace dkron::gossip {
@@ -78,6 +80,48 @@ TEST(SerfEvents, of_the_past_are_not_replayed_to_who_asks_for_it) {
   cluster.run(minutes(2));
   ASSERT_EQ(b.events.size(), 1u);
   EXPECT_EQ(b.events.front().name, "new");
+}
+
+TEST(SerfEvents, of_the_past_are_not_replayed_when_gossip_overtakes_the_reply_to_a_join) {
+  TestCluster cluster;
+  TestNode& a = cluster.add("a");
+  ASSERT_TRUE(a->send_event("old", "", false));
+  cluster.run(seconds(1));
+  ASSERT_EQ(a.events.size(), 1u);
+  TestNode& b = cluster.add("b");
+  b->join({a.endpoint()}, true, [](const Result<std::size_t>&) {});
+  b.on_packet(a.endpoint(), packet_of(a.events.front()));
+  b.on_packet(a.endpoint(), packet_of({a.events.front().time + 1, "new", "", false}));
+  cluster.run(minutes(2));
+  ASSERT_EQ(b.events.size(), 1u);
+  EXPECT_EQ(b.events.front().name, "new");
+  EXPECT_EQ(b->counters().events, 1u);
+}
+
+TEST(SerfEvents, are_not_lost_during_a_join_that_fails) {
+  TestCluster cluster;
+  cluster.form({"a", "b"});
+  cluster.network().cut(test_endpoint(99));
+  TestNode& b = cluster["b"];
+  b->join({test_endpoint(99)}, true, [](const Result<std::size_t>&) {});
+  b.on_packet(cluster["a"].endpoint(), packet_of({1, "theirs", "", false}));
+  ASSERT_TRUE(b->send_event("own", "", false));
+  cluster.run(seconds(1));
+  EXPECT_EQ(cluster["a"].events.size(), 2u) << "both are passed on without waiting";
+  cluster.run(minutes(2));
+  EXPECT_EQ(b.events.size(), 2u);
+}
+
+TEST(SerfEvents, are_not_lost_when_more_arrive_during_a_join_than_can_be_held) {
+  TestCluster cluster;
+  TestNode& a = cluster.add("a", [](Serf::Options& options) { options.event_buffer = 4; });
+  cluster.network().cut(test_endpoint(99));
+  a->join({test_endpoint(99)}, true, [](const Result<std::size_t>&) {});
+  for (LamportTime time = 1; time <= 10; ++time)
+    a.on_packet(test_endpoint(2), packet_of({time, "e", "", false}));
+  cluster.run(minutes(2));
+  ASSERT_EQ(a.events.size(), 10u);
+  EXPECT_TRUE(std::ranges::is_sorted(a.events, {}, &UserEvent::time));
 }
 
 // A member by itself that goes on with the clocks of its earlier life.
