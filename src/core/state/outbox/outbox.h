@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,12 @@ inline std::string notification_key(std::uint64_t id, std::string_view rows = kN
   std::string key(rows);
   store::keys::append_u64(&key, id);
   return key;
+}
+
+inline Result<std::optional<store::NotificationEvent>> find_notification_event(
+    const store::Reader& reader, std::uint64_t id) {
+  return find_message<store::NotificationEvent>(reader,
+                                                notification_key(id, kNotificationEventRows));
 }
 
 // Oldest first.

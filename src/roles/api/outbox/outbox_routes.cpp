@@ -72,11 +72,9 @@ void write_delivery(JsonWriter& json, const store::Notification& notification,
 Result<void> add_first_delivery(const store::Reader& reader, store::Notification* notification) {
   store::Delivery& delivery = *notification->add_deliveries();
   if (!notification->is_ordered()) return {};
-  const std::string key =
-      state::notification_key(notification->id(), state::kNotificationEventRows);
-  DK_ASSIGN(const auto event, state::read_message<store::NotificationEvent>(reader, key));
-  if (event.has_incident())
-    delivery.set_channel(alerts::channel_of(event.incident().destination()));
+  DK_ASSIGN(const auto event, state::find_notification_event(reader, notification->id()));
+  if (event && event->has_incident())
+    delivery.set_channel(alerts::channel_of(event->incident().destination()));
   return {};
 }
 

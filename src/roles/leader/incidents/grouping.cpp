@@ -63,7 +63,8 @@ std::vector<KeyedProblem> assign_keys(const ProblemRefs& problems) {
   keyed.reserve(problems.size());
   for (const Problem* problem : problems) {
     const auto cause = problem->is_effect ? causes.find(problem->families.front()) : causes.end();
-    keyed.push_back({problem, cause == causes.end() ? &problem->key : cause->second});
+    const bool has_cause = cause != causes.end();
+    keyed.push_back({problem, has_cause ? cause->second : &problem->key, has_cause});
   }
   return keyed;
 }
@@ -71,7 +72,7 @@ std::vector<KeyedProblem> assign_keys(const ProblemRefs& problems) {
 void group_problems(const alerts::Destination& destination, const alerts::SilenceSet& silences,
                     const std::vector<KeyedProblem>& problems, std::size_t jobs_limit,
                     ProblemGroups* groups) {
-  for (const auto& [problem, key] : problems) {
+  for (const auto& [problem, key, _] : problems) {
     if (!destination.wants(problem->job, problem->event, problem->severity)) continue;
     const auto list = problem->is_unconfirmed || silences.mutes(problem->job.name)
                           ? &ProblemGroup::muted

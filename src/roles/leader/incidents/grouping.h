@@ -15,6 +15,7 @@ namespace dkron::leader {
 struct KeyedProblem {
   const Problem* problem = nullptr;
   const std::string* key = nullptr;  // Of the incident that it opens.
+  bool has_cause = false;            // The key is that of the owed work that caused it.
 };
 // An effect takes the shared cause of its root's owed work, unless some of that has its own cause.
 std::vector<KeyedProblem> assign_keys(const ProblemRefs& problems);

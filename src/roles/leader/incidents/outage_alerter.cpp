@@ -48,12 +48,11 @@ Result<OutageIncidents> read_outage_incidents(const store::Reader& reader) {
   DK_ASSIGN(const auto notifications, state::list_notifications(reader));
   for (const store::Notification& row : notifications) {
     if (!row.is_ordered()) continue;
-    DK_ASSIGN(auto event,
-              read_message<store::NotificationEvent>(
-                  reader, state::notification_key(row.id(), state::kNotificationEventRows)));
-    const std::string_view key = event.incident().key();
+    DK_ASSIGN(const auto event, state::find_notification_event(reader, row.id()));
+    if (!event) continue;
+    const std::string_view key = event->incident().key();
     if (key.substr(key.find('/') + 1) == kOutageIncident)
-      stored.queued[event.incident().destination()].push_back(event.incident());
+      stored.queued[event->incident().destination()].push_back(event->incident());
   }
   return stored;
 }

@@ -138,10 +138,9 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
 // Otherwise, settling the work would open a new critical incident.
 void IncidentPlanner::keep_keys_of_misses(std::vector<KeyedProblem>* problems) {
   const auto before = std::exchange(keys_of_misses_, {});
-  for (auto& [problem, key] : *problems) {
+  for (auto& [problem, key, has_cause] : *problems) {
     if (problem->kind != Problem::Kind::DeadlineMissed) continue;
     const Miss miss(problem->uid, problem->missed_time_ns);
-    const bool has_cause = key != &problem->key;
     if (!has_cause && !before.contains(miss)) continue;
     key = &keys_of_misses_.try_emplace(miss, has_cause ? *key : before.at(miss)).first->second;
   }

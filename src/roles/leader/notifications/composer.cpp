@@ -29,12 +29,6 @@ std::string target_text(const notify::Destination& destination) {
                            kTargetBytes);
 }
 
-Result<std::optional<store::NotificationEvent>> find_event(const store::Reader& reader,
-                                                           std::uint64_t id) {
-  return state::find_message<store::NotificationEvent>(
-      reader, state::notification_key(id, state::kNotificationEventRows));
-}
-
 }  // namespace
 
 Composer::Composer(notify::RouterPtr router, const processor::EntriesPtr& entries,
@@ -78,7 +72,7 @@ Result<std::vector<notify::Destination>> Composer::route_event(
 
 Result<void> Composer::route(const store::Reader& reader, store::Notification* notification) const {
   using enum notify::Destination::Kind;
-  DK_ASSIGN(const auto event, find_event(reader, notification->id()));
+  DK_ASSIGN(const auto event, state::find_notification_event(reader, notification->id()));
   if (!event) return {};
   DK_ASSIGN(const auto all, route_event(reader, *event));
   const bool is_overflow = event->news() == to_string(model::News::Overflow);
@@ -138,7 +132,7 @@ Result<Composer::Composed> Composer::compose(const store::Reader& reader,
     return Composed{{"", "", 0, [](const auto&) { return notify::SendResult("dropped"); }}, ""};
   std::vector<notify::Report> reports;
   for (const std::uint64_t id : message.ids) {
-    DK_ASSIGN(const auto event, find_event(reader, id));
+    DK_ASSIGN(const auto event, state::find_notification_event(reader, id));
     if (!event) continue;
     if (event->has_incident()) return compose_incident(event->incident());
     notify::Report& report = reports.emplace_back(report_of(*event));
