@@ -146,12 +146,12 @@ void Serf::join(const std::vector<Endpoint>& endpoints, bool ignore_old,
   ++joins_;
   if (ignore_old) {
     ++joins_ignoring_old_;
-    if (!held_events_) held_events_.emplace();
+    if (!held_events_ && roster_.members().size() == 1) held_events_.emplace();
   }
   const auto on_joined = [this, progress, ignore_old] {
     if (--progress->waiting > 0) return;
     --joins_;
-    if (ignore_old && --joins_ignoring_old_ == 0) release_held_events(0);
+    if (ignore_old && --joins_ignoring_old_ == 0) release_held_events();
     // A join that ends while we leave must not contradict that.
     if (progress->reached > 0 && phase_ == Phase::Running) broadcast_join();
     mailbox_.post([progress] {

@@ -180,8 +180,7 @@ class Serf final : private Delegate {
   bool on_message(const QueryResponse& response);
   bool on_message(const Relay& relay);
   void deliver(const UserEvent& event);
-  // Stops holding events, and delivers those from `since` on.
-  void release_held_events(LamportTime since);
+  void release_held_events();
   void broadcast(SerfBroadcasts::Kind kind, std::string message);
   void broadcast_join();
   void merge_intents(const SerfState& state);
@@ -209,8 +208,8 @@ class Serf final : private Delegate {
   Counters counters_;
   int joins_ = 0;               // Running ones.
   int joins_ignoring_old_ = 0;  // Of these.
-  // Gossip can overtake the reply to a join, which says which events are old. Up to `event_buffer`
-  // events wait here for that reply. Set only while one is awaited.
+  // Gossip can overtake the reply to a join, which says which events are old. While a node that was
+  // alone is joining, up to `event_buffer` events wait here for the replies.
   std::optional<std::vector<UserEvent>> held_events_;
 
   Mailbox mailbox_;

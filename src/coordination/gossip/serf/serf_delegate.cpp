@@ -112,16 +112,14 @@ bool Serf::on_message(const UserEvent& event) {
     return true;
   }
   held_events_->push_back(event);
-  if (held_events_->size() >= options_.event_buffer) release_held_events(0);
+  if (held_events_->size() >= options_.event_buffer) release_held_events();
   return true;
 }
 
-void Serf::release_held_events(LamportTime since) {
+void Serf::release_held_events() {
   const auto held = std::exchange(held_events_, std::nullopt);
   if (!held || phase_ == Phase::Stopped) return;
-  for (const UserEvent& event : *held) {
-    if (event.time >= since) deliver(event);
-  }
+  for (const UserEvent& event : *held) deliver(event);
 }
 
 void Serf::deliver(const UserEvent& event) {
@@ -193,7 +191,8 @@ void Serf::merge_remote_state(std::string_view bytes, bool is_join) {
 
   if (is_event_time_true && is_join && joins_ignoring_old_ > 0) {
     events_.ignore_before(state->event_time);
-    release_held_events(state->event_time);
+    const auto is_old = [&state](const UserEvent& event) { return event.time < state->event_time; };
+    if (held_events_) std::erase_if(*held_events_, is_old);
   }
   for (const auto& slot : state->events) {
     if (!slot) continue;

@@ -98,18 +98,45 @@ TEST(SerfEvents, of_the_past_are_not_replayed_when_gossip_overtakes_the_reply_to
   EXPECT_EQ(b->counters().events, 1u);
 }
 
-TEST(SerfEvents, are_not_lost_during_a_join_that_fails) {
+TEST(SerfEvents, of_the_past_are_not_replayed_when_a_new_member_replies_first) {
+  TestCluster cluster;
+  TestNode& a = cluster.add("a");
+  ASSERT_TRUE(a->send_event("old", "", false));
+  cluster.run(seconds(1));
+  TestNode& b = cluster.add("b");
+  TestNode& c = cluster.add("c");
+  cluster.network().freeze(a.endpoint());
+  b->join({c.endpoint(), a.endpoint()}, true, [](const Result<std::size_t>&) {});
+  b.on_packet(a.endpoint(), packet_of(a.events.at(0)));
+  cluster.run(seconds(1));
+  cluster.network().thaw(a.endpoint());
+  cluster.run(minutes(2));
+  EXPECT_TRUE(b.sees("a", kAlive));
+  EXPECT_TRUE(b.events.empty());
+}
+
+TEST(SerfEvents, reach_a_member_that_is_joining_again) {
   TestCluster cluster;
   cluster.form({"a", "b"});
-  cluster.network().cut(test_endpoint(99));
+  TestNode& a = cluster["a"];
   TestNode& b = cluster["b"];
-  b->join({test_endpoint(99)}, true, [](const Result<std::size_t>&) {});
-  b.on_packet(cluster["a"].endpoint(), packet_of({1, "theirs", "", false}));
-  ASSERT_TRUE(b->send_event("own", "", false));
-  cluster.run(seconds(1));
-  EXPECT_EQ(cluster["a"].events.size(), 2u) << "both are passed on without waiting";
+  b->join({a.endpoint()}, true, [](const Result<std::size_t>&) {});
+  ASSERT_TRUE(a->send_event("live", "", false));
+  b.on_packet(a.endpoint(), packet_of({a->clocks().event, "live", "", false}));
   cluster.run(minutes(2));
-  EXPECT_EQ(b.events.size(), 2u);
+  EXPECT_EQ(b.events.size(), 1u);
+}
+
+TEST(SerfEvents, are_not_lost_during_a_join_that_fails) {
+  TestCluster cluster;
+  TestNode& a = cluster.add("a");
+  cluster.network().cut(test_endpoint(99));
+  a->join({test_endpoint(99)}, true, [](const Result<std::size_t>&) {});
+  a.on_packet(test_endpoint(2), packet_of({1, "theirs", "", false}));
+  ASSERT_TRUE(a->send_event("own", "", false));
+  EXPECT_EQ(a->waiting(SerfBroadcasts::Kind::Event), 2u) << "both are passed on without waiting";
+  cluster.run(minutes(2));
+  EXPECT_EQ(a.events.size(), 2u);
 }
 
 TEST(SerfEvents, are_not_lost_when_more_arrive_during_a_join_than_can_be_held) {
