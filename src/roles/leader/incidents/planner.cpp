@@ -135,14 +135,18 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
 }
 
 // A missed deadline outlasts the owed work that has caused it, and stays in that work's incident.
-// Otherwise, settling the work would open a new critical incident.
+// Otherwise, settling the work would make another incident critical. It moves only to the job's own
+// incident, when work of that job fails for a reason of its own.
 void IncidentPlanner::keep_keys_of_misses(std::vector<KeyedProblem>* problems) {
   const auto before = std::exchange(keys_of_misses_, {});
   for (auto& [problem, key, has_cause] : *problems) {
     if (problem->kind != Problem::Kind::DeadlineMissed) continue;
     const Miss miss(problem->uid, problem->missed_time_ns);
-    if (!has_cause && !before.contains(miss)) continue;
-    key = &keys_of_misses_.try_emplace(miss, has_cause ? *key : before.at(miss)).first->second;
+    const auto known = before.find(miss);
+    if (!has_cause && known == before.end()) continue;
+    const bool has_own_cause = has_cause && *key == problem->families.front();
+    const bool stays = known != before.end() && !has_own_cause;
+    key = &keys_of_misses_.try_emplace(miss, stays ? known->second : *key).first->second;
   }
 }
 
@@ -228,6 +232,8 @@ std::optional<IncidentStep> IncidentPlanner::follow_outage(const View& view,
     step.incident.set_title(alert->title());
   } else if (is_open) {
     step.message = AlertMessage::UPDATE;
+    // A server that could not report its alert may have sent it with the next sequence number.
+    if (!alert) step.incident.set_sequence(step.incident.sequence() + 1);
     step.incident.clear_event();
     step.incident.set_sent_at_ns(view.wall.unix_nanos());
     raise_marks(subject.group, &step.incident);

@@ -164,6 +164,15 @@ TEST_F(Planning, a_second_outage_without_a_survivor_updates_the_open_incident_on
   EXPECT_EQ(pass(minutes(1)), "UPDATE outage, RESOLVED outage");
 }
 
+TEST_F(Planning, the_end_of_a_second_outage_does_not_take_the_id_of_an_unreported_alert) {
+  problems_ = {owed_by("a", kOutageIncident)};
+  EXPECT_EQ(pass(minutes(1)), "OPEN outage");
+  const std::uint32_t sequence_of_alert = open_.at(0).sequence() + 1;
+  ended_ = {wall()};
+  EXPECT_EQ(pass(minutes(1)), "UPDATE outage");
+  EXPECT_GT(open_.at(0).sequence(), sequence_of_alert);
+}
+
 TEST_F(Planning, a_missed_deadline_stays_in_its_incident_when_the_work_is_settled) {
   problems_ = {owed_by("a", kNoNodeIncident), deadline_below("a", "c", true)};
   EXPECT_EQ(pass(seconds(10)), "OPEN jobs_without_node");
@@ -183,6 +192,17 @@ TEST_F(Planning, settling_the_work_does_not_move_a_missed_deadline_to_an_earlier
   EXPECT_EQ(pass(seconds(10)), "OPEN job/a");
   miss.expires_at = wall() + seconds(20);
   problems_ = {miss};
+  EXPECT_EQ(pass(seconds(20)), "");
+}
+
+TEST_F(Planning, settling_the_work_does_not_move_a_missed_deadline_to_the_cause_of_other_work) {
+  problems_ = {owed_by("a", kNoNodeIncident)};
+  EXPECT_EQ(pass(minutes(1)), "OPEN jobs_without_node");
+  problems_ = {owed_by("a", kNoNodeIncident), deadline_below("a", "c", true), owed_by("a")};
+  EXPECT_EQ(pass(seconds(10)), "OPEN job/a");
+  problems_.pop_back();
+  EXPECT_EQ(pass(seconds(2)), "");
+  problems_.back().expires_at = wall() + seconds(20);
   EXPECT_EQ(pass(seconds(20)), "");
 }
 
