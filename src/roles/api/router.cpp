@@ -125,6 +125,7 @@ bool Router::match_segments(const Route& route, const std::vector<std::string_vi
   if (segments.size() > count && count > kRunSegment &&
       is_run_parameter(route.segments[kRunSegment])) {
     // A script puts the value of DKRON_RUN_ID into a path as it is, with its slashes.
+    if (segments.size() - count > kRunIdSlashLimit) return false;
     const auto first = segments.begin() + kRunSegment;
     const auto end = first + std::ssize(segments) - std::ssize(route.segments) + 1;
     std::string run(*first);

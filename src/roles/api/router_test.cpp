@@ -60,6 +60,14 @@ TEST_F(RouterTest, an_encoded_slash_stays_in_its_parameter) {
   EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs/x%2Fy/").status, 301);
 }
 
+TEST_F(RouterTest, a_run_id_may_have_unencoded_slashes) {
+  const std::string hash_with_most_slashes = std::string(42, '/') + "8=";
+  for (const std::string& id : {std::string("a/7/node1"), hash_with_most_slashes})
+    EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs/" + id).body, "a|" + id);
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs/a/7/node1/more").status, 404);
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs//" + hash_with_most_slashes).status, 404);
+}
+
 TEST_F(RouterTest, an_unknown_path_is_404_without_marks) {
   for (const char* path :
        {"/", "/v2", "/v1/job", "/v1/jobs/a/b", "/v1//jobs", "//v1/jobs", "/V1/jobs", "/u"}) {

@@ -168,6 +168,12 @@ class Stalls(unittest.TestCase):
                     self.s.set_job("job")
                     self.try_route(method.upper(), template, operation)
 
+    def test_paths_with_many_segments(self):
+        for prefix in ("/v1/jobs/", "/v1/jobs/job/executions/", "/v1/secrets/", "/ui/"):
+            # With an encoded slash, the router tries the path in two ways.
+            for first in ("a", "a%2F"):
+                self.send("slashes", "GET", prefix + first + "/" * LINE_BYTES + "a")
+
     def test_routes_of_managed_credentials(self):
         self.start(ManagedServer)
         for template, operations in self.api["paths"].items():

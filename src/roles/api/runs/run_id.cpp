@@ -10,7 +10,6 @@
 namespace dkron::api {
 namespace {
 
-constexpr std::size_t kRunHashCharacters = 44;
 constexpr std::size_t kRunHashBytes = 32;
 constexpr std::size_t kStartTimeDigits = 19;
 

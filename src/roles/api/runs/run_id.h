@@ -4,12 +4,17 @@
 // that would be too long. executor::deduplication_key() makes it. Pure functions.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace dkron::api {
+
+inline constexpr std::size_t kRunHashCharacters = 44;
+// The plain form has two, but a hash can consist almost entirely of slashes.
+inline constexpr std::size_t kRunIdSlashLimit = kRunHashCharacters;
 
 struct RunId {
   std::string job{};
