@@ -26,6 +26,8 @@ JOB_BYTES = 250_000
 BODY_BYTES = 1_000_000
 LINE_BYTES = 60_000
 GRPC_BYTES = 4_000_000
+GRPC_NAME_BYTES = 64 << 10
+GRPC_METHODS_WITH_NAME = ["GetJob", "RunJob", "ToggleJob", "DeleteJob", "DeleteExecutions", "RaftRemovePeerByID"]
 FILE_BYTES = 63 << 20
 PATTERNS = ["a", " ", "a ", "a,", "1,", "a?", "${", "$(", "(", "[", "{", '"', "'", "\\", "a@b,", "<a> ", "a=b,", "%",
             "\n", "a/", "*", "1h", "{{", "é", "a: b\n", "- "]
@@ -256,11 +258,16 @@ class Stalls(unittest.TestCase):
             entries = b"".join(field(number, field(1, name)) for name in names(GRPC_BYTES, 8))
             self.assertIn("larger than 256 KiB", call(f"field {number}", "SetJob", field(1, definition + entries))[1])
         call("slashes", "GetJob", field(1, "/" * GRPC_BYTES))  # Each is escaped for the path of a policy.
+        self.assertEqual(call("longest name", "GetJob", field(1, "/" * GRPC_NAME_BYTES))[:2], ("Unknown", "not found"))
+        for method in GRPC_METHODS_WITH_NAME:
+            for size in (GRPC_NAME_BYTES + 1, GRPC_BYTES):
+                self.assertEqual(call("slashes", method, field(1, "/" * size))[:2],
+                                 ("Unknown", f"the name is too long: it has {size} bytes"))
         for pattern in self.patterns():
             for number in (1, 2, 3, 7, 8, 15, 16, 17, 24):  # Its strings.
                 call(f"field {number}: {pattern!r}", "SetJob",
                      field(1, definition + field(number, filled(pattern, JOB_BYTES))))
-            for method in ("GetJob", "RunJob", "ToggleJob", "DeleteJob", "DeleteExecutions", "RaftRemovePeerByID"):
+            for method in GRPC_METHODS_WITH_NAME:
                 call(repr(pattern), method, field(1, filled(pattern, GRPC_BYTES)))
 
     def test_the_delay_is_a_metric(self):

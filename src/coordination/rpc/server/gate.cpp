@@ -10,6 +10,18 @@
 namespace dkron::rpc {
 namespace {
 
+// Far above the limit of any name. The main loop copies the target several times.
+constexpr std::size_t kTargetLimitBytes = std::size_t{64} * 1024;
+
+Result<void> check_request_size(const MethodRule& rule, const grpc::ByteBuffer& request,
+                                std::string_view target) {
+  if (target.size() > kTargetLimitBytes) {
+    return fail(ErrorCode::InvalidArgument,
+                "the name is too long: it has " + std::to_string(target.size()) + " bytes");
+  }
+  return rule.check_size != nullptr ? rule.check_size(request) : Result<void>();
+}
+
 bool is_open_to_clients(const MethodRule& rule) {
   return rule.callers != MethodRule::Callers::Servers &&
          rule.callers != MethodRule::Callers::AgentForItself;
@@ -172,13 +184,13 @@ bool Gate::admits_node(const MethodRow& method, const Peer& peer, const CallInfo
 
 void Gate::check(const MethodRow& method, const PeerPtr& peer, const CallPtr& call,
                  const grpc::ByteBuffer& request, Task proceed) const {
-  if (method.rule.check_size != nullptr) {
-    // The refusal waits until the caller is known, so that it is audited.
-    if (const auto fits = method.rule.check_size(request); !fits)
-      proceed = [call, error = fits.error()] { call->fail(error); };
-  }
   const MethodRule::ReadTarget read_target = method.rule.read_target;
-  Checker::Request checked{method, peer, call, read_target == nullptr ? "" : read_target(request),
+  const std::string target = read_target == nullptr ? "" : read_target(request);
+  // The refusal waits until the caller is known, so that it is audited.
+  if (const auto fits = check_request_size(method.rule, request, target); !fits)
+    proceed = [call, error = fits.error()] { call->fail(error); };
+  // A longer target was refused above, so truncating it cannot grant access.
+  Checker::Request checked{method, peer, call, target.substr(0, kTargetLimitBytes),
                            std::move(proceed)};
   post_([checker = checker_, checked = std::move(checked)] { checker->check(checked); });
 }
