@@ -23,6 +23,9 @@ struct KnownMember {
   LamportTime status_time = 0;  // Of the last join or leave intent that counted.
   LamportTime join_time = 0;    // Of the last join intent that counted.
   Duration gone_since{};        // When it failed or left.
+  // A leave intent had exactly `status_time`. Serf's state lists a leave in progress like a join,
+  // so that intent is either stale or was overtaken by a state exchange.
+  bool has_tied_leave = false;
 
   bool is_gone() const {
     return member.status == MemberStatus::Failed || member.status == MemberStatus::Left;

@@ -31,6 +31,7 @@ void Roster::on_join(const NodeRecord& node) {
   } else {
     members_.set_status(*known, MemberStatus::Alive);
     known->gone_since = {};
+    known->has_tied_leave = false;
     copy_to_member(node, known->member);
   }
   listener_(MemberEvent::Type::Join, known->member);
@@ -61,6 +62,9 @@ KnownMember& Roster::admit(const NodeRecord& node) {
 void Roster::on_leave(const NodeRecord& node) {
   KnownMember* known = members_.find(node.name);
   if (known == nullptr) return;
+  // Dkron differs: the member's own notice of departure shows that the tied intent was not stale.
+  if (known->has_tied_leave && node.state == NodeState::Left && !known->is_gone())
+    members_.set_status(*known, MemberStatus::Leaving);
   switch (known->member.status) {
     case MemberStatus::Leaving:
       mark_gone(*known, MemberStatus::Left);
@@ -106,6 +110,7 @@ Roster::Effect Roster::on_intent(const LeaveIntent& intent) {
                         known->member.status == MemberStatus::Left;
   const bool is_new_prune = intent.prune && has_left && intent.time > known->join_time &&
                             !is_self(intent.node) && !prunings_.contains(intent.node);
+  if (intent.time == known->status_time) known->has_tied_leave = true;
   if (intent.time <= known->status_time && !is_new_prune) return Effect::None;
   known->status_time = std::max(known->status_time, intent.time);
   if (known->member.status == MemberStatus::Alive) {

@@ -433,6 +433,68 @@ TEST(Serf, an_intent_may_come_before_the_node_it_is_about) {
   EXPECT_TRUE(a.sees("b", kLeft));
 }
 
+// Node "a" has learned the status time of "b" from another member's state, which does not say
+// whether that is the time of a join or of a leave in progress.
+class SerfWithExchangedTime : public testing::Test {
+ protected:
+  static constexpr LamportTime kTime = 7;
+
+  SerfWithExchangedTime() {
+    receive_alive(1);
+    SerfState state;
+    state.time = kTime + 1;
+    state.status_times = {{"b", kTime}};
+    PushPull message;
+    message.user_state = encode(state);
+    EXPECT_TRUE(a_.on_stream(message).has_value());
+  }
+  void receive(const std::string& packet) {
+    cluster_.network().inject(a_.endpoint(), packet);
+    cluster_.run(milliseconds(1));
+  }
+  void receive_alive(std::uint32_t incarnation) {
+    const Alive alive{incarnation, "b", test_endpoint(50).ip, 8946, encode_tags({}), {}};
+    receive(test_packet(encode(alive)));
+  }
+  void receive_leave(LamportTime time, bool prune = false) {
+    receive(test_user_packet(encode(LeaveIntent{time, "b", prune})));
+  }
+
+  TestCluster cluster_;
+  TestNode& a_ = cluster_.add("a");
+};
+
+TEST_F(SerfWithExchangedTime, a_member_that_leaves_at_that_time_has_not_failed) {
+  receive_leave(kTime);
+  receive(test_packet(encode(Dead{1, "b", "b"})));
+  EXPECT_TRUE(a_.sees("b", kLeft));
+  EXPECT_EQ(a_.count("leave b"), 1U);
+  EXPECT_EQ(a_.count("failed b"), 0U);
+}
+
+// Serf does not refute a forced leave that has the time of its own join.
+TEST_F(SerfWithExchangedTime, a_member_that_is_forced_out_at_that_time_stays_and_can_fail) {
+  receive_leave(kTime, true);
+  EXPECT_TRUE(a_.sees("b", kAlive));
+  receive(test_packet(encode(Dead{1, "b", "c"})));
+  cluster_.run(minutes(1));
+  EXPECT_TRUE(a_.sees("b", kFailed));
+}
+
+TEST_F(SerfWithExchangedTime, an_older_leave_does_not_count) {
+  receive_leave(kTime - 1);
+  receive(test_packet(encode(Dead{1, "b", "b"})));
+  EXPECT_TRUE(a_.sees("b", kFailed));
+}
+
+TEST_F(SerfWithExchangedTime, the_leave_does_not_count_after_a_restart) {
+  receive_leave(kTime);
+  receive(test_packet(encode(Dead{1, "b", "b"})));
+  receive_alive(2);
+  receive(test_packet(encode(Dead{2, "b", "b"})));
+  EXPECT_TRUE(a_.sees("b", kFailed));
+}
+
 TEST(Serf, who_left_stays_left_for_those_who_hear_it_from_a_third) {
   TestCluster cluster;
   cluster.form({"a", "b"});
