@@ -44,8 +44,13 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # As its manual asks for where there are precompiled headers (dkron_targets.cmake). With paths that are relative to the
   # checkout, all checkouts share their objects.
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  # ccache cannot tell what a compiler named c++ is. It then ties a precompiled header to the times of its files, which
+  # differ in each checkout, and every object depends on that header.
+  set(ccache_type_GNU gcc)
+  set(ccache_type_Clang clang)
   set(CMAKE_CXX_COMPILER_LAUNCHER
     ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_COMPILERTYPE=${ccache_type_${CMAKE_CXX_COMPILER_ID}}
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")

@@ -19,13 +19,15 @@ add_test(NAME lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint.py --
 add_test(NAME tools.lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/test_lint.py)
 add_test(NAME tools.runner COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_runner.py)
 add_test(NAME tools.check COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_check.py)
+add_test(NAME tools.shared_objects COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_shared_objects.py)
 add_test(NAME tools.harness COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/integration/support/test_supervision.py)
-set_tests_properties(tidy lint tools.lint tools.check PROPERTIES TIMEOUT 1800 LABELS "static;batch")
+set_tests_properties(tidy lint tools.lint tools.check tools.shared_objects PROPERTIES TIMEOUT 1800 LABELS "static;batch")
 # These test time limits, so they must not wait for the CPU at the lowest priority.
 set_tests_properties(tools.runner tools.harness PROPERTIES TIMEOUT 1800 LABELS "static;cores=0.4")
 dkron_test_inputs(lint NEEDS dkron_generated ui_packages)
 dkron_test_inputs(tools.lint SOURCES tests/lint)
 dkron_test_inputs(tools.runner tools.check SOURCES tests/runner)
+dkron_test_inputs(tools.shared_objects SOURCES tests/runner)
 dkron_test_inputs(tools.harness SOURCES tests/integration/support/harness.py)
 # At the lowest priority, linting many changed files lasts nearly as long as the whole suite.
 set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 COST 200 TIMEOUT 3000)
