@@ -9,6 +9,7 @@ endfunction()
 dkron_upgrade_test(interface)
 dkron_upgrade_test(fixtures)
 dkron_upgrade_test(open_work)
+dkron_upgrade_test(owed_work)
 
 add_test(NAME tools.previous COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/previous/test_previous.py)
 set_tests_properties(tools.previous PROPERTIES TIMEOUT 180 LABELS "static;batch")

@@ -13,6 +13,7 @@ import tempfile
 from harness import Server, eventually, remove_with_jobs, run_dkron
 from managed_fixture import record_managed
 from open_work_fixture import record_open_work
+from owed_work_fixture import record_owed_work
 from secured_server import LOGIN, REPORT_RULES, THREE_DAYS, SecuredServer, bearer
 from stored_state import (EXITED_CHILD, EXITED_JOB, LOST_JOB, NODE_NAME, WAITING_JOB, differences, pack,
                           read_pools_and_pipelines, read_restored_state, read_settled_state, read_state, read_subjects,
@@ -32,7 +33,7 @@ EVERY_FIELD = {
     "pool": "reports", "priority": 7, "placement": "sticky", "prefer_tags": {"zone": "a"}, "outputs": {"id": "/id"},
     "notify_after_failures": 2, "too_short_under": "2s", "description": "Loads the **warehouse**.",
     "finish_by": "06:00", "needs": [{"job": "fetch", "within": "12h", "max_wait": "30m"}], "max_wait": "2h",
-    "max_active_runs": 2,
+    "max_active_runs": 2, "must_succeed": "each", "on_closed": "next", "on_no_node": "wait", "notify": ["ops"],
 }
 
 
@@ -235,6 +236,7 @@ def make(fixture, scratch):
     record(restored, read_restored_state, fixture / "archive.json")
     record_managed(fixture / "managed")
     record_open_work(fixture / "open-work")
+    record_owed_work(fixture / "owed-work")
 
 
 def main():

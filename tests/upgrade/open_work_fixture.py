@@ -5,7 +5,6 @@ The work must be able to continue at any later date. The scheduler and the pool 
 """
 
 import shutil
-import tarfile
 import time
 import unittest
 
@@ -13,7 +12,7 @@ from backups import back_up, ranges, wait_uploaded
 from cluster import Cluster
 from harness import eventually, soon
 from hooks import Hook, wait_queue
-from stored_state import pack, read_pipeline_runs, save
+from stored_state import extract, pack, read_pipeline_runs, save
 
 SERVER, WITNESS = "server1", "witness"
 LONGER_THAN_A_FAILOVER_S = 8
@@ -38,9 +37,7 @@ def add_nodes(cluster, hook):
 
 def unpack_open_work(folder, cluster):
     for node in cluster.servers:
-        with tarfile.open(folder / f"{node.name}.tar.gz") as archive:
-            archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Not in Python 3.11.2.
-            archive.extractall(node.directory)
+        extract(folder / f"{node.name}.tar.gz", node.directory)
     backup = shutil.copytree(folder / "backup", cluster.directory / "backup")
     (cluster[SERVER].directory / LOCATION_FILE).write_text(str(backup))
     return backup

@@ -24,11 +24,15 @@ def pack(path, *directories):
             archive.add(directory, directory.name, filter=anonymous)
 
 
-def unpack(fixture, directory):
-    """Extracts the fixture's data directory to `directory`/data and returns that path."""
-    with tarfile.open(fixture / "data.tar.gz") as archive:
+def extract(path, directory):
+    with tarfile.open(path) as archive:
         archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Not in Python 3.11.2.
         archive.extractall(directory)
+
+
+def unpack(fixture, directory):
+    """Extracts the fixture's data directory to `directory`/data and returns that path."""
+    extract(fixture / "data.tar.gz", directory)
     return pathlib.Path(directory) / "data"
 
 

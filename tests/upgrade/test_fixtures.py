@@ -185,6 +185,10 @@ class Release120(Release110):
     fixture = FIXTURES / "1.2.0"
 
 
+class Release130(Release120):
+    fixture = FIXTURES / "1.3.0"
+
+
 class ManagedRelease110(ManagedTest):
     """The tests of a later release derive from this class and set `folder`."""
 
@@ -240,6 +244,10 @@ class ManagedRelease120(ManagedRelease110):
         for node, can_decrypt in ((server, True), (witness, False)):
             self.assertEqual([secret["decryptable"] for secret in node.get("/v1/secrets?consistent=true")],
                              [can_decrypt])
+
+
+class ManagedRelease130(ManagedRelease120):
+    folder = FIXTURES / "1.3.0/managed"
 
 
 class Releases(unittest.TestCase):

@@ -113,6 +113,10 @@ class OpenWork120(ClusterTest):
         self.assert_kept("history", read_history(restored.start()))
 
 
+class OpenWork130(OpenWork120):
+    folder = FIXTURES / "1.3.0/open-work"
+
+
 class Releases(unittest.TestCase):
     def test_each_recording_is_tested(self):
         tested = {case.folder for case in globals().values()

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <set>
 
+#include "alerts.pb.h"
 #include "core/state/test_commands.h"
 #include "core/state/test_support.h"
 #include "core/state/typed_rows.h"
@@ -117,6 +118,15 @@ void record_wide_pipeline(LogReplica* replica, std::string* log) {
   }
 }
 
+// The random commands only guess the ID of a silence.
+void record_deleted_silence(LogReplica* replica, std::string* log) {
+  record_entry({make_command(Kind::AddSilence, store::Silence())}, replica, log);
+  const auto silences = read_message<store::Silences>(replica->reader(), "m/alerts/silences");
+  store::DeleteSilenceCommand deletion;
+  deletion.set_id(silences.value().list(0).id());
+  record_entry({make_command(Kind::DeleteSilence, deletion)}, replica, log);
+}
+
 // The logs of earlier releases cover the earlier cluster versions.
 void record_log(const Path& file) {
   LogReplica replica;
@@ -125,6 +135,7 @@ void record_log(const Path& file) {
   std::string log;
   for (int count = 0; count < 3'000; ++count) record_entry(commands.next_entry(), &replica, &log);
   record_wide_pipeline(&replica, &log);
+  record_deleted_silence(&replica, &log);
   std::ofstream(file, std::ios::binary) << log;
 }
 
@@ -162,6 +173,10 @@ TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_1_0) {
 
 TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_2_0) {
   replay_log("1.2.0", 78);
+}
+
+TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_3_0) {
+  replay_log("1.3.0", 90);
 }
 
 }  // namespace

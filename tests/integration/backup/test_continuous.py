@@ -56,6 +56,20 @@ def use_pools_and_pipelines(server):
     request("PUT", "/v1/jobs/blocker/hold", {"reason": "not needed"})
 
 
+def use_owed_work_and_alerts(server):
+    """Adds entries for owed times that are marked, dismissed and finished, a destination and a silence."""
+    server.set_job("owing", "test -e ../repaired", schedule="@daily", timezone="UTC", starts_at="2100-01-01T00:00:00Z")
+    server.cli("job", "backfill", "owing", "--from=2024-03-01", "--to=2024-03-04")
+    eventually(lambda: server.get("/v1/jobs/owing/backfill")["failed"] == 4, "the backfill fails")
+    server.cli("owed", "mark", "owing", "2024-03-01", "--reason=done manually")
+    server.cli("owed", "dismiss", "owing", "--until=2024-03-02", "--reason=a holiday")
+    (server.directory / "repaired").touch()
+    server.cli("owed", "finish", "owing", "--until=2024-03-03", "--wait")
+    server.cli("notify", "silence", "owing", "--for=1h", "--reason=maintenance")
+    answer = server.call("PUT", "/v1/destinations/ops", {"url": "http://alerts.test/ops", "disabled": True})
+    assert answer.status < 300, answer.text
+
+
 class Managed(ClusterTest):
     cluster_class = ManagedCluster
 
@@ -90,6 +104,7 @@ class Managed(ClusterTest):
         self.assertEqual(len(s.executions("child")), 1)
         # After the restore, whose entries contain all rows and would hide a wrong replay of earlier entries.
         use_pools_and_pipelines(s)
+        use_owed_work_and_alerts(s)
         s.cli("snapshot", "save", saved)
         self.assertEqual(s.stop(), 0)
 
