@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(dkron VERSION 1.3.0 LANGUAGES C CXX ASM)
+project(dkron VERSION 2.0.0 LANGUAGES C CXX ASM)
 
 option(DKRON_TESTS "Build unit, integration and golden tests" ON)
 option(DKRON_FUZZ "Build the libFuzzer targets (clang)" OFF)
