@@ -27,10 +27,10 @@ cd %buildroot; mkdir -p etc/dkron var/lib/dkron; echo 'server: true' >.{CONFIG}
 class Packages(HostTest):
     @cases.takes(40)
     def test_an_upgrade_during_a_job_of_another_user_and_a_rollback(self):
-        host, released = self.host(), released_package("1.1.0")
+        host, released = self.host(), released_package("1.3.0")
         host.install(released)
         change_user(host)
-        host.run(f"printf 'drain-timeout: 1s\\nmax-cluster-version: 9\\n' >>{CONFIG}; systemctl enable --now dkron")
+        host.run(f"printf 'drain-timeout: 1s\\nmax-cluster-version: 11\\n' >>{CONFIG}; systemctl enable --now dkron")
         host.wait_ready()
         save_job(host, "long", "echo once >>started; until [ -e go ]; do sleep 0.2; done")
         host.run("dkron job run long")
@@ -45,15 +45,14 @@ class Packages(HostTest):
         self.assertEqual(output_of(host, "echo $(id -un) $PWD $STATE_DIRECTORY $(cat started)"),
                          "batch /var/lib/dkron /var/lib/dkron once")
 
-        host.run(f"dpkg-statoverride --add root batch 640 {CONFIG}")  # 1.1.0 would give it to dkron.
         host.install(released)
         host.wait_ready()
-        self.assertIn("max-cluster-version: 9", host.run(DESCRIBE))
+        self.assertEqual(host.run(DESCRIBE), before)
 
     @cases.takes(30)
     def test_an_upgrade_after_init_a_reinstallation_and_a_purge(self):
         host = self.host()
-        host.install(released_package("1.1.0"))
+        host.install(released_package("1.3.0"))
         host.run("dkron init")
         before = host.run(DESCRIBE)
         apt_install(host, package(), UPGRADE)

@@ -22,8 +22,6 @@ class SwitchableNode(Node):
 
     def command(self):
         _, *arguments = super().command()
-        if self.program == CURRENT:  # The released program must not take these for dkron's own.
-            arguments += ["--tag=cluster_id=prod", "--tag=stalled=no"]
         return [self.program, *arguments, "--tag=kind=worker", f"--tag=node={self.name}", "--drain-timeout=1s",
                 "--enable-prometheus", *self.program_flags]
 

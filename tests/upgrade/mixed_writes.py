@@ -1,12 +1,10 @@
 """Every kind of write, forwarded by a follower of one build to a leader of the other. Both must store the same."""
 
 import signal
-import unittest
 
 from cluster import Cluster, ClusterTest, start_together
 from harness import eventually, run_dkron
-from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, SwitchableNode, manual_job
-from releases import CLUSTER_VERSIONS, FIRST_RELEASE
+from mixed_cluster import CURRENT, DATES, RELEASED, SwitchableNode, manual_job
 from secured_server import KEY, LOGIN, OTHER_KEY, REPORT_RULES, THREE_DAYS, SecuredServer, bearer
 from stored_state import differences
 
@@ -19,7 +17,6 @@ class SecuredCluster(Cluster):
     node_class = SecuredNode
 
 
-@unittest.skipIf(RELEASE == FIRST_RELEASE, "the first release has no tokens")
 class MixedWrites(ClusterTest):
     cluster_class = SecuredCluster
 
@@ -40,9 +37,9 @@ class MixedWrites(ClusterTest):
         self.follower.wait_version()
         checks = [self.check_access, self.check_jobs, self.check_runs, self.check_cancels, self.check_calendars,
                   self.check_pauses, self.check_secrets, self.check_backfills, self.check_imports,
-                  self.check_snapshot_restore, self.check_fenced_servers, self.check_audit]
-        if CLUSTER_VERSIONS[RELEASE] >= 10:
-            checks += [self.check_pools, self.check_holds, self.check_pipeline_runs, self.check_deadlines_and_needs]
+                  self.check_snapshot_restore, self.check_fenced_servers, self.check_audit, self.check_pools,
+                  self.check_holds, self.check_pipeline_runs, self.check_deadlines_and_needs, self.check_owed_work,
+                  self.check_alerts]
         for check in checks:
             with self.subTest(check.__name__):
                 check()
@@ -236,3 +233,26 @@ class MixedWrites(ClusterTest):
         self.assertEqual(list(differences(fields, self.stored("/v1/jobs/needing"))), [])
         self.assertEqual(self.stored("/v1/jobs/needed")["needed_by"], ["needing"])
         self.write("DELETE", "/v1/jobs/needed", status=409)
+
+    def check_owed_work(self):
+        path = "/v1/owed?job=owing"
+        self.set_job("owing", "test -e repaired", schedule="@daily", timezone="UTC", starts_at="2100-01-01T00:00:00Z")
+        self.write("POST", "/v1/jobs/owing/backfill", THREE_DAYS, 202)
+        eventually(lambda: len(self.leader.get(path)["entries"]) == 3, "three times are owed")
+        self.write("POST", "/v1/jobs/owing/mark", {"time": THREE_DAYS["from"], "reason": "done manually"})
+        self.write("POST", "/v1/owed/dismiss", {"jobs": ["owing"], "since": THREE_DAYS["to"]})
+        self.assertCountEqual([one["action"] for one in self.stored(path)["closed"]], ["marked", "dismissed"])
+        (self.follower.directory / "repaired").touch()
+        self.assertEqual(self.write("POST", "/v1/owed/finish", {"jobs": ["owing"]}).json["times"], 1)
+        eventually(lambda: not self.leader.get(path)["entries"], "the last time is finished")
+        self.assertEqual(self.stored(path)["entries"], [])
+
+    def check_alerts(self):
+        path = "/v1/destinations/ops"
+        self.write("PUT", path, {"url": "http://alerts.test/ops", "disabled": True})
+        self.assertTrue(self.stored(path)["encrypted"])
+        self.delete(path)
+        silence = self.write("POST", "/v1/silences", {"jobs": ["*"], "duration": "1h", "reason": "upgrade"}).json
+        self.assertEqual(self.stored("/v1/silences"), [silence])
+        self.write("DELETE", f"/v1/silences/{silence['id']}")
+        self.assertEqual(self.stored("/v1/silences"), [])

@@ -5,4 +5,4 @@ import pathlib
 _LINES = pathlib.Path(__file__).with_name("releases.txt").read_text().splitlines()
 # The highest cluster version of each release.
 CLUSTER_VERSIONS = {line.split()[0]: int(line.split()[2]) for line in _LINES if line[:1].isdigit()}
-FIRST_RELEASE = next(iter(CLUSTER_VERSIONS))
+PREVIOUS_RELEASE = list(CLUSTER_VERSIONS)[-1]

@@ -1,4 +1,4 @@
-"""Rolling upgrades of three servers and an agent from a release, under load. Run it with tests/upgrade/run."""
+"""Rolling upgrades of three servers and an agent from the previous release, under load. See tests/upgrade/run."""
 
 import re
 import shutil
@@ -10,7 +10,7 @@ from harness import eventually
 from hooks import Hook, wait_queue
 from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, LongRun, MixedCluster, Writer, manual_job
 from mixed_writes import MixedWrites  # noqa: F401 (its cases run with those of this file)
-from releases import CLUSTER_VERSIONS, FIRST_RELEASE
+from releases import CLUSTER_VERSIONS
 from secured import checked_dkron
 from ticking import Ticking
 from versions import highest_cluster_version
@@ -19,8 +19,6 @@ RELEASED_VERSION, CURRENT_VERSION = CLUSTER_VERSIONS[RELEASE], highest_cluster_v
 HOLD = f"--max-cluster-version={RELEASED_VERSION}"
 # Runs of an every-second job that take longer than the leader needs to raise the cluster version.
 TICKS_TO_RAISE = 4
-# From this cluster version, notifications are delivered at least once.
-OUTBOX_VERSION = 10
 
 
 def is_available(member):
@@ -67,14 +65,9 @@ class RollingUpgrade(ClusterTest):
         self.check_requests()
 
     def make_leader(self, server):
-        leader = self.mixed.wait_leader()
-        if leader is server:
+        if self.mixed.wait_leader() is server:
             return
-        # Up to 1.2.0, a leader gives up a transfer that begins while its successor stores an entry.
-        for _ in range(3 if leader.program == RELEASED and RELEASED_VERSION <= 10 else 1):
-            result = server.dkron("raft", "transfer-leadership", "--to", server.name)
-            if "did not take over" not in result.stderr:
-                break
+        result = server.dkron("raft", "transfer-leadership", "--to", server.name)
         self.assertEqual(result.returncode, 0, result.stderr)
         eventually(lambda: self.mixed.wait_leader() is server, f"{server.name} leads")
 
@@ -217,13 +210,9 @@ class RollingUpgrade(ClusterTest):
         self.wait_version_rises()
 
         self.assertEqual(returning.stop(), 0)
-        if RELEASE == FIRST_RELEASE:  # It does not check the version of its data.
-            self.assert_refused(returning.start_program(RELEASED))
-            self.assertEqual(returning.stop(), 0)
-        else:
-            returning.program = RELEASED
-            self.assertEqual(returning.launch().wait_exit(), 1)
-            self.assertIn(f"cluster version {CURRENT_VERSION}", returning.log())
+        returning.program = RELEASED
+        self.assertEqual(returning.launch().wait_exit(), 1)
+        self.assertIn(f"cluster version {CURRENT_VERSION}", returning.log())
         self.rejoin(returning, CURRENT)
 
         self.assertEqual(returning.stop(), 0)
@@ -250,9 +239,7 @@ class MixedAlerts(ClusterTest):
 
     def test_each_failure_is_reported_once_and_outlives_its_leader_after_the_upgrade(self):
         hook = Hook(self)
-        # Release 0.1.0 escapes a value only on request.
-        flags = [flag.replace('"{{.Output}}"', "{{json .Output}}") for flag in hook.flags]
-        mixed = self.cluster(servers=3, agents=1, arguments=flags).start()
+        mixed = self.cluster(servers=3, agents=1, arguments=hook.flags).start()
         names = []
 
         def fail_under(server):
@@ -280,10 +267,9 @@ class MixedAlerts(ClusterTest):
         hook.wait("failure", names[-1])
         wait_queue(mixed.wait_successor(server))
         accepted = [request for request in hook.requests if request.status == 200]
-        if RELEASED_VERSION >= OUTBOX_VERSION:
-            # A leader that stops before it has recorded a delivery leaves it to the next, which must use the same ID.
-            self.assertNotIn(None, [request.id for request in accepted])
-            accepted = {request.id: request for request in accepted}.values()
+        # A leader that stops before it has recorded a delivery leaves it to the next, which must use the same ID.
+        self.assertNotIn(None, [request.id for request in accepted])
+        accepted = {request.id: request for request in accepted}.values()
         self.assertEqual([request.message["job"] for request in accepted], names)
 
 
