@@ -51,8 +51,7 @@ class Values(unittest.TestCase):
 
     def test_values_that_rule_out_join_tokens_keep_the_init_container(self):
         for setting in ("joinTokens.enabled=false", "jobSecrets.enabled=false", "tls.existingSecret=own",
-                        "auth.enabled=false,gossipEncryption.enabled=false", "image.tag=1.0.0",
-                        "server.config.max-cluster-version=8", "agent.config.tags.team=a b",
+                        "auth.enabled=false,gossipEncryption.enabled=false", "agent.config.tags.team=a b",
                         "agent.config.tags.team=" + "a" * 175, "agent.env[0].name=DKRON_TAGS"):
             with self.subTest(setting):
                 objects = render_objects("dkron", f"--set={setting}")

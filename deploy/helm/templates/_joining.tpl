@@ -35,19 +35,14 @@
 {{- define "dkron.joinObstacle" -}}
 {{- $all := .Values -}}
 {{- $tags := include "dkron.agentTags" . | fromJsonArray -}}
-{{- $heldVersion := get ($all.server.config | default dict) "max-cluster-version" | int -}}
 {{- $variable := "" -}}
-{{- range $role, $pattern := dict "agent" "^DKRON_TAGS?$" "server" "^DKRON_(HTTP_ALLOWED_HOSTS|MAX_CLUSTER_VERSION)$" -}}
+{{- range $role, $pattern := dict "agent" "^DKRON_TAGS?$" "server" "^DKRON_HTTP_ALLOWED_HOSTS$" -}}
   {{- range (get $all $role).env -}}
     {{- if regexMatch $pattern .name }}{{ $variable = printf "%s is set in %s.env instead of %s.config" .name $role $role }}{{ end -}}
   {{- end -}}
 {{- end -}}
 {{- if not (and $all.tls.enabled $all.gossipEncryption.enabled $all.jobSecrets.enabled) -}}
   tls, gossipEncryption or jobSecrets is off
-{{- else if regexMatch "^v?1\\.0\\.[0-9]" ($all.image.tag | default "") -}}
-  image.tag is older than 1.1.0
-{{- else if and $heldVersion (lt $heldVersion 9) -}}
-  max-cluster-version is below 9
 {{- else if $variable -}}
   {{ $variable }}
 {{- else if or (regexMatch "\\s" (join "" $tags)) (ge (len (join " " $tags)) 180) -}}
