@@ -1,83 +1,65 @@
-"""The accepted differences from the previous release's tests, and the verdict on a run of those tests."""
+"""The verdict on a run of the previous release's tests, given the intended breaks."""
 
 import dataclasses
 from collections.abc import Iterator
 
 from failures import Failure, find_failures
-
-SEPARATOR = " | "
-KINDS = ("reworded", "corrected", "replaced")
-
-
-@dataclasses.dataclass(frozen=True)
-class Difference:
-    line: int
-    test: str
-    case: str
-    text: str
-    reason: str
-
-    def accepts(self, test: str, failure: Failure) -> bool:
-        return (self.test, self.case) == (test, failure.case) and self.text in failure.text
+from intended_breaks import INTERFACE, LIST, SEPARATOR, SETTING, Break
 
 
 @dataclasses.dataclass(frozen=True)
 class Outcome:
     test: str
-    verdict: str  # The runner's: "passed", "skipped", "FAILED" or "TIMEOUT".
+    verdict: str  # The runner's: "passed", "skipped", "FAILED" or "TIMEOUT". Or "not started".
     output: str
 
 
 @dataclasses.dataclass
 class Judgment:
-    used: list[Difference] = dataclasses.field(default_factory=list)
+    used: list[Break] = dataclasses.field(default_factory=list)
     problems: list[str] = dataclasses.field(default_factory=list)
 
 
-def parse_differences(text: str, tests: set[str]) -> list[Difference]:
-    """Raises ValueError for an invalid line. `tests` are all tests of the release, whether selected or not."""
-    differences = []
-    for number, line in enumerate(text.splitlines(), 1):
-        if not line.strip() or line.startswith("#"):
-            continue
-        fields = [field.strip() for field in line.split(SEPARATOR)]
-        if len(fields) < 4 or not all(fields):
-            raise ValueError(f"line {number} must have the form TEST | CASE | TEXT | KIND: REASON")
-        test, case, *parts, reason = fields
-        kind, _, explanation = reason.partition(":")
-        if kind not in KINDS or not explanation.strip():
-            raise ValueError(f'line {number} must end with "KIND: REASON", where KIND is one of {", ".join(KINDS)}')
-        if test not in tests:
-            raise ValueError(f"line {number} names {test}, which is not a test of the previous release")
-        differences.append(Difference(number, test, case, SEPARATOR.join(parts), reason))
-    return differences
+def check_tests_exist(breaks: list[Break], tests: set[str]) -> None:
+    """`tests` are all tests of the release, whether selected or not."""
+    for one in breaks:
+        if one.subject not in {*tests, INTERFACE, SETTING}:
+            raise ValueError(f"{LIST.name}: line {one.line} names {one.subject}, which is not a test of the release")
 
 
-def judge(outcomes: list[Outcome], differences: list[Difference]) -> Judgment:
-    """Each failure uses the first line that accepts it, so a repeated line is an unused one."""
+def accepts(one: Break, failure: Failure) -> bool:
+    if one.text:
+        return one.item == failure.case and failure.has_started and one.text in failure.text
+    return one.item in (failure.case, failure.case.partition(".")[0])
+
+
+def judge(outcomes: list[Outcome], breaks: list[Break]) -> Judgment:
+    """Each failure uses the first entry that accepts it, so a repeated entry is an unused one."""
     judgment = Judgment()
     for outcome in outcomes:
         if outcome.verdict != "skipped":
-            own = [difference for difference in differences if difference.test == outcome.test]
+            own = [one for one in breaks if one.subject == outcome.test]
             judgment.problems += find_problems(outcome, own, judgment.used)
     return judgment
 
 
-def find_problems(outcome: Outcome, differences: list[Difference], used: list[Difference]) -> Iterator[str]:
-    """Adds the differences that accept a failure to `used`."""
-    if outcome.verdict not in ("passed", "FAILED"):
+def find_problems(outcome: Outcome, breaks: list[Break], used: list[Break]) -> Iterator[str]:
+    """Adds the breaks that accept a failure to `used`."""
+    whole = next((one for one in breaks if not one.item), None)
+    failures = find_failures(outcome.output) if outcome.verdict == "FAILED" else []
+    if whole and outcome.verdict in ("FAILED", "TIMEOUT"):
+        used.append(whole)
+    elif outcome.verdict not in ("passed", "FAILED"):
         yield f"{outcome.test}: it did not finish ({outcome.verdict})"
         return
-    failures = [] if outcome.verdict == "passed" else find_failures(outcome.output)
-    if failures is None:
-        yield f"{outcome.test}: it failed in a way that no line can accept; see its log"
+    elif failures is None:
+        yield f"{outcome.test}: it failed in a way that only an entry for the whole test can accept; see its log"
         return
-    for failure in failures:
-        found = next((difference for difference in differences if difference.accepts(outcome.test, failure)), None)
-        if found is None:
-            yield f"{outcome.test}{SEPARATOR}{failure.case}: no line accepts this failure\n{failure.text.rstrip()}"
-        elif found not in used:
-            used.append(found)
-    for difference in differences:
-        if difference not in used:
-            yield f"{outcome.test}{SEPARATOR}{difference.case}: line {difference.line} is unused; remove it"
+    else:
+        for failure in failures:
+            found = next((one for one in breaks if accepts(one, failure)), None)
+            if found is None:
+                yield f"{outcome.test}{SEPARATOR}{failure.case}: no entry accepts this failure\n{failure.text.rstrip()}"
+            elif found not in used:
+                used.append(found)
+    yield from (f"{one}: line {one.line} is unused; remove it" for one in breaks if one not in used)

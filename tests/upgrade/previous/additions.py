@@ -1,4 +1,4 @@
-"""Keeps new routes, job fields, commands and flags from failing the previous release's tests.
+"""Keeps new routes, job fields, commands, flags and required settings from failing the previous release's tests.
 
 Some tests ask the program for everything that it offers, and look up in a table what to expect of each item.
 released_tree.py copies this module to the release's test support, and applies it to those lists and tables.
@@ -6,6 +6,7 @@ released_tree.py copies this module to the release's test support, and applies i
 
 import ast
 import pathlib
+import re
 import runpy
 from collections.abc import Callable
 from typing import Any
@@ -52,3 +53,17 @@ def only_released_pages(list_pages: ListPages, interface: str) -> ListPages:
         return {name: page for name, page in pages.items() if name in commands}
 
     return list_released
+
+
+def with_settings(launch: Callable[[Any], Any], settings: dict[str, str]) -> Callable[[Any], Any]:
+    """Gives each node these settings as variables. A test's own flags and variables override them."""
+    variables = {"DKRON_" + re.sub(r"[.-]", "_", name).upper(): value for name, value in settings.items()}
+
+    def launch_with_settings(node: Any) -> Any:
+        own, node.environment = node.environment, {**variables, **node.environment}
+        try:
+            return launch(node)
+        finally:
+            node.environment = own
+
+    return launch_with_settings

@@ -18,6 +18,7 @@ TRACEBACK = "Traceback (most recent call last):\n"
 class Failure:
     case: str
     text: str
+    has_started: bool = True  # False if the case has died, or the set-up of its class has failed.
 
 
 def find_failures(output: str) -> list[Failure] | None:
@@ -37,7 +38,8 @@ Reading = tuple[list[Failure], bool] | None
 def find_tracebacks(output: str) -> list[Failure]:
     headings = list(CASE_HEADING.finditer(output))
     ends = [heading.start() for heading in headings[1:]] + [len(output)]
-    return [Failure(heading[1], CASE_END.split(output[heading.start():end], maxsplit=1)[0])
+    return [Failure(heading[1], CASE_END.split(output[heading.start():end], maxsplit=1)[0],
+                    has_started="." in heading[1])
             for heading, end in zip(headings, ends)]
 
 
@@ -45,9 +47,18 @@ def read_cases(output: str) -> Reading:
     count = re.search(r"^(\d+) of (\d+) cases passed$", output, re.M)
     if not count:
         return None
-    failures = find_tracebacks(output)
-    failed = set(re.findall(r"^FAILED .* s CPU  (\S+)$", output, re.M))
-    return failures, failed == {failure.case for failure in failures} and len(failed) == int(count[2]) - int(count[1])
+    tracebacks = find_tracebacks(output)
+    failed = re.findall(r"^FAILED .* s CPU  (\S+)$", output, re.M)
+    failures = [failure for failure in tracebacks if failure.has_started]
+    # Each case sets up its class itself, so a failure of the class belongs to the cases that report no other.
+    silent = [case for case in failed if case not in {failure.case for failure in failures}]
+    for case in silent:
+        texts = [failure.text for failure in tracebacks if failure.case == case.partition(".")[0]]
+        failures.append(Failure(case, texts[0] if texts else "The case has died.", has_started=False))
+    failures += [failure for failure in tracebacks
+                 if not failure.has_started and not any(case.startswith(failure.case + ".") for case in silent)]
+    is_complete = {failure.case for failure in failures if "." in failure.case} == set(failed)
+    return failures, is_complete and len(failed) == int(count[2]) - int(count[1])
 
 
 def read_unittest(output: str) -> Reading:
@@ -56,8 +67,8 @@ def read_unittest(output: str) -> Reading:
         return None
     failures = find_tracebacks(output)
     expected = sum(map(int, re.findall(r"(?:\(|, )(?:failures|errors|unexpected successes)=(\d+)", count[1])))
-    # A failure in setUpClass, or the alarm for the file's time limit, keeps other cases from running.
-    has_run_all = all("." in failure.case and "still here after" not in failure.text for failure in failures)
+    # The alarm for the file's time limit keeps other cases from running.
+    has_run_all = all("still here after" not in failure.text for failure in failures)
     return failures, len(failures) == expected and has_run_all
 
 

@@ -4,7 +4,6 @@ This is the only module that depends on the runner's interface, so it may need a
 """
 
 import importlib
-import os
 import pathlib
 import re
 import signal
@@ -13,23 +12,22 @@ import sys
 from accepted import Outcome
 
 PREFIX = "integration."
+# The targets that released_tree.install_programs() replaces.
+CURRENT_PROGRAMS = {"dkron", "dkron_gossip_peer"}
 
 
 class ReleasedRunner:
     def __init__(self, tree: pathlib.Path, build: pathlib.Path) -> None:
         sys.path.insert(0, str(tree / "tests/runner"))
         self.runner = importlib.import_module("run")
-        self.build = build
-        self.tests = {test.name.removeprefix(PREFIX): test
-                      for test in self.runner.read_tests(build, ["-R", f"^{re.escape(PREFIX)}"])}
+        self.suite = self.runner.Suite(build, lambda job: True)
+        self.tests = {test.name.removeprefix(PREFIX): test for test in self.suite.list_tests(f"^{re.escape(PREFIX)}")}
 
     def run(self, names: list[str]) -> list[Outcome]:
         """Returns an outcome for each name, even if an interruption or a failed build kept that test from starting."""
-        targets = ["ui_packages"]
-        if any("DKRON_TEST_PLUGINS" in self.tests[name].environment for name in names):
-            targets.append("dkron_test_plugins")
-        stage = self.runner.Stage("tools", self.build, targets, ["-R", f"^{re.escape(PREFIX)}({'|'.join(names)})$"])
-        run = self.runner.Run([stage], len(os.sched_getaffinity(0)), [], draws_seeds=False)
+        targets = {target for name in names for target in self.tests[name].targets} - CURRENT_PROGRAMS
+        stage = self.runner.Stage("tools", sorted(targets), {PREFIX + name for name in names})
+        run = self.runner.Run(self.suite, [stage])
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: run.interrupt())
         results = {result.job.name.removeprefix(PREFIX): result for result in run.run()}

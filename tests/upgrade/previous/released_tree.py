@@ -35,7 +35,7 @@ def extract(root: pathlib.Path, commit: str, tree: pathlib.Path) -> None:
     subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
 
 
-def adapt(root: pathlib.Path, version: str, tree: pathlib.Path) -> None:
+def adapt(root: pathlib.Path, version: str, tree: pathlib.Path, settings: dict[str, str]) -> None:
     for name in FILES_OF_THE_BUILD:
         shutil.copyfile(root / name, tree / name)
     add_new_headings(root / "docs", tree / "docs")
@@ -43,6 +43,7 @@ def adapt(root: pathlib.Path, version: str, tree: pathlib.Path) -> None:
     table, interface = root / SUPPORT / "access_table.py", root / "tests/upgrade/fixtures" / version / "interface.txt"
     for module, statement in (
             ("access_table.py", f"REST = additions.with_new_routes(REST, {str(table)!r})"),
+            ("harness.py", f"Server.launch = additions.with_settings(Server.launch, {settings!r})"),
             ("help_pages.py", f"help_pages = additions.only_released_pages(help_pages, {str(interface)!r})")):
         append(tree / SUPPORT / module, ["import additions", statement])
     statement = f"EVERY_FIELD = additions.with_new_fields(EVERY_FIELD, {str(root / TEST_OF_EVERY_FIELD)!r})"

@@ -6,11 +6,11 @@ import pathlib
 import sys
 
 import released_tree
-from accepted import Judgment, Outcome, judge, parse_differences
+from accepted import Judgment, Outcome, check_tests_exist, judge
+from intended_breaks import read_breaks, settings_of
 from released_runner import ReleasedRunner
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-DIFFERENCES = pathlib.Path(__file__).with_name("accepted-differences.txt")
 
 
 def select(names: list[str], tests: set[str]) -> list[str]:
@@ -22,12 +22,12 @@ def select(names: list[str], tests: set[str]) -> list[str]:
 
 
 def print_judgment(outcomes: list[Outcome], judgment: Judgment) -> None:
-    for difference in judgment.used:
-        print(f"accepted {difference.test} | {difference.case} | {difference.reason}")
+    for one in judgment.used:
+        print(f"intended {one}")
     for problem in judgment.problems:
         print(f"\n==== {problem}")
     skipped = sum(outcome.verdict == "skipped" for outcome in outcomes)
-    print(f"\nTests: {len(outcomes)}, skipped: {skipped}, accepted differences: {len(judgment.used)}, "
+    print(f"\nTests: {len(outcomes)}, skipped: {skipped}, intended breaks: {len(judgment.used)}, "
           f"problems: {len(judgment.problems)}")
 
 
@@ -36,21 +36,19 @@ def run(names: list[str]) -> bool:
     peer = pathlib.Path(os.environ.get("DKRON_GOSSIP_PEER", ROOT / "build/release/tests/serf_peer/dkron_gossip_peer"))
     if not program.is_file():
         raise ValueError(f"{program} does not exist. Run ./dev build, or set DKRON_BINARY")
+    breaks = read_breaks()
     version, commit = released_tree.find_previous_release(ROOT)
     print(f"== The integration tests of {version}", flush=True)
     tree = ROOT / f"build/released-{commit}/tests"
     released_tree.extract(ROOT, commit, tree)
-    released_tree.adapt(ROOT, version, tree)
+    released_tree.adapt(ROOT, version, tree, settings_of(breaks))
     build = released_tree.configure(tree)
     released_tree.install_programs(build, program, peer)
 
     runner = ReleasedRunner(tree, build)
-    try:
-        differences = parse_differences(DIFFERENCES.read_text(), set(runner.tests))
-    except ValueError as error:
-        raise ValueError(f"{DIFFERENCES.name}: {error}") from None
+    check_tests_exist(breaks, set(runner.tests))
     outcomes = runner.run(select(names, set(runner.tests)))
-    judgment = judge(outcomes, differences)
+    judgment = judge(outcomes, breaks)
     print_judgment(outcomes, judgment)
     return not judgment.problems
 

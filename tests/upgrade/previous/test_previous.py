@@ -1,6 +1,7 @@
 """Tests of the tool that runs the previous release's tests. They need no dkron program."""
 
 import pathlib
+import runpy
 import subprocess
 import sys
 import tempfile
@@ -10,12 +11,23 @@ import unittest
 
 import additions
 import released_tree
-from accepted import Outcome, judge, parse_differences
+from accepted import Outcome, check_tests_exist, judge
 from failures import find_failures
+from intended_breaks import parse_breaks
 from run_previous import select
 
 TESTS = {"jobs", "runs"}
-LINE = "jobs | Jobs.test_a | 'old' != 'new' | reworded: the error names the job"
+LINE = "jobs | Jobs.test_a | 'old' != 'new'"
+# What the settings need of support/harness.py.
+HARNESS = """class Server:
+    environment = {"DKRON_LOG_LEVEL": "debug"}
+    def launch(self):
+        return self.environment
+"""
+
+
+def breaks(lines):
+    return parse_breaks(f"changelog: The error names the job.\n{lines}")
 
 
 def traceback(message):
@@ -23,7 +35,7 @@ def traceback(message):
 
 
 def failed_case(name, *messages):
-    """In the words of support/cases.py in release 1.2.0."""
+    """In the words of support/cases.py in release 1.3.0."""
     return f"FAILED    0.3 s    0.1 s CPU  Jobs.{name}\n" + "".join(
         f"{name} (__main__.Jobs.{name})\n{traceback(message)}\n" for message in messages)
 
@@ -62,8 +74,7 @@ class Failures(TemporaryTest):
 
     def test_a_file_that_did_not_account_for_its_failure_cannot_be_accepted(self):
         known = failed_case("test_a", "first")
-        for name, output in {"no count": known, "a case died": failed_file(known, failed_case("test_b")),
-                             "a case did not start": known + "0 of 2 cases passed\n",
+        for name, output in {"no count": known, "a case did not start": known + "0 of 2 cases passed\n",
                              "no failure": failed_file(), "no output": ""}.items():
             with self.subTest(name):
                 self.assertIsNone(find_failures(output))
@@ -83,7 +94,7 @@ class Failures(TemporaryTest):
         self.assertCountEqual([(failure.case, failure.text.split()[-1]) for failure in failures],
                               [("Jobs.test_a", "one"), ("Jobs.test_a", "two"), ("Jobs.test_b", "3")])
 
-    def test_a_failure_in_the_setup_of_a_class_cannot_be_accepted(self):
+    def test_a_failure_in_the_setup_of_a_class_belongs_to_the_class(self):
         output = self.run_unittest("""
             @classmethod
             def setUpClass(cls):
@@ -91,8 +102,8 @@ class Failures(TemporaryTest):
             def test_a(self):
                 pass
             """)
-        self.assertIn("KeyError", output)
-        self.assertIsNone(find_failures(output))
+        (failure,) = find_failures(output)
+        self.assertEqual((failure.case, failure.text.split()[-1], failure.has_started), ("Jobs", "3", False))
 
     def test_golden_entries(self):
         output = ("FAILED help: job\n    stdout differs\n    exit code 2\nFAILED version: plain\n    stderr differs\n"
@@ -112,19 +123,10 @@ class Failures(TemporaryTest):
         self.assertEqual((failure.case, failure.text), ("main", traceback("lost")))
 
 
-class Lines(unittest.TestCase):
-    def test_comments_are_ignored_and_the_text_may_contain_the_separator(self):
-        (line,) = parse_differences("# A comment.\n\njobs | Jobs.test_a | a | b | corrected: it was wrong\n", TESTS)
-        self.assertEqual((line.line, line.test, line.case, line.text), (3, "jobs", "Jobs.test_a", "a | b"))
-
-    def test_invalid_lines_are_refused(self):
-        for line, error in (("jobs | Jobs.test_a | reworded: why", "must have the form"),
-                            ("jobs | Jobs.test_a |  | reworded: why", "must have the form"),
-                            ("jobs | Jobs.test_a | text | flaky: why", "must end with"),
-                            ("jobs | Jobs.test_a | text | corrected:", "must end with"),
-                            ("gone | Jobs.test_a | text | corrected: why", "not a test")):
-            with self.subTest(line), self.assertRaisesRegex(ValueError, f"line 1 .*{error}"):
-                parse_differences(line, TESTS)
+class Names(unittest.TestCase):
+    def test_an_entry_must_name_a_released_test(self):
+        check_tests_exist(breaks("jobs\ninterface | flag *\nsetting | ui=true"), TESTS)
+        self.assertRaisesRegex(ValueError, "line 2 .*not a test", check_tests_exist, breaks("gone"), TESTS)
 
     def test_selection(self):
         self.assertEqual((select([], TESTS), select(["runs"], TESTS)), (["jobs", "runs"], ["runs"]))
@@ -136,36 +138,50 @@ class Verdicts(unittest.TestCase):
     reworded = failed_case("test_a", "'old' != 'new'")
 
     def assert_problems(self, outcome, *expected, lines=LINE):
-        problems = judge([outcome], parse_differences(lines, TESTS)).problems
+        problems = judge([outcome], breaks(lines)).problems
         self.assertEqual(len(problems), len(expected), problems)
         for problem, text in zip(problems, expected):
             self.assertIn(text, problem)
 
-    def test_a_line_accepts_its_failure(self):
-        differences = parse_differences(LINE, TESTS)
-        judgment = judge([Outcome("jobs", "FAILED", failed_file(self.reworded))], differences)
-        self.assertEqual((judgment.used, judgment.problems), (differences, []))
+    def test_an_entry_accepts_its_failure(self):
+        judgment = judge([Outcome("jobs", "FAILED", failed_file(self.reworded))], breaks(LINE))
+        self.assertEqual((judgment.used, judgment.problems), (breaks(LINE), []))
 
     def test_it_accepts_no_other_text_case_or_test(self):
         self.assert_problems(Outcome("jobs", "FAILED", failed_file(failed_case("test_a", "'old' != 'new'", "lost"))),
                              "AssertionError: lost")
         other_case = failed_case("test_b", "'old' != 'new'")
-        self.assert_problems(Outcome("jobs", "FAILED", failed_file(self.reworded, other_case)), "Jobs.test_b: no line")
-        self.assert_problems(Outcome("runs", "FAILED", failed_file(self.reworded)), "runs | Jobs.test_a: no line")
+        self.assert_problems(Outcome("jobs", "FAILED", failed_file(self.reworded, other_case)), "test_b: no entry")
+        self.assert_problems(Outcome("runs", "FAILED", failed_file(self.reworded)), "runs | Jobs.test_a: no entry")
 
-    def test_an_unused_or_repeated_line_is_an_error(self):
-        self.assert_problems(Outcome("jobs", "passed", ""), "line 1 is unused")
-        self.assert_problems(Outcome("jobs", "FAILED", failed_file(self.reworded)), "line 2 is unused",
+    def test_an_unused_or_repeated_entry_is_an_error(self):
+        self.assert_problems(Outcome("jobs", "passed", ""), "line 2 is unused")
+        self.assert_problems(Outcome("jobs", "FAILED", failed_file(self.reworded)), "line 3 is unused",
                              lines=f"{LINE}\n{LINE}")
 
-    def test_the_lines_of_a_test_that_was_not_selected_or_was_skipped_are_not_judged(self):
+    def test_the_entries_of_a_test_that_was_not_selected_or_was_skipped_are_not_judged(self):
         self.assert_problems(Outcome("runs", "passed", ""))
         self.assert_problems(Outcome("jobs", "skipped", ""))
 
-    def test_no_line_accepts_a_test_that_did_not_finish(self):
-        for verdict in ("TIMEOUT", "not started"):
-            self.assert_problems(Outcome("jobs", verdict, failed_file(self.reworded)), "did not finish")
-        self.assert_problems(Outcome("jobs", "FAILED", self.reworded), "no line can accept")
+    def test_only_an_entry_for_a_whole_case_or_class_accepts_a_case_that_died_or_never_started(self):
+        in_setup = failed_case("test_a") + "setUpClass (__main__.Jobs)\n" + traceback("'old' != 'new'")
+        for output in (failed_case("test_a"), in_setup):
+            outcome = Outcome("jobs", "FAILED", failed_file(output))
+            self.assert_problems(outcome, "Jobs.test_a: no entry", "is unused")
+            self.assert_problems(outcome, "Jobs.test_a: no entry", "is unused", lines="jobs | Jobs.test_b")
+            for lines in ("jobs | Jobs.test_a", "jobs | Jobs"):
+                self.assert_problems(outcome, lines=lines)
+
+    def test_only_an_entry_for_a_whole_test_accepts_one_that_did_not_finish(self):
+        for outcome, problem in ((Outcome("jobs", "TIMEOUT", failed_file(self.reworded)), "did not finish"),
+                                 (Outcome("jobs", "FAILED", self.reworded), "entry for the whole test")):
+            self.assert_problems(outcome, problem)
+            self.assert_problems(outcome, lines="jobs")
+            self.assert_problems(outcome, "line 3 is unused", lines=f"jobs\n{LINE}")
+
+    def test_an_entry_for_a_whole_test_needs_a_failure(self):
+        self.assert_problems(Outcome("jobs", "passed", ""), "line 2 is unused", lines="jobs")
+        self.assert_problems(Outcome("jobs", "not started", ""), "did not finish", lines="jobs")
 
 
 class Additions(TemporaryTest):
@@ -195,13 +211,14 @@ class Tree(TemporaryTest):
         for command in ("init", "add .", "-c user.name=a -c user.email=a@example.com commit -m release"):
             subprocess.run(["git", "-C", root, *command.split()], capture_output=True, check=True)
 
-    def test_the_tree_is_the_released_one_but_for_the_files_of_the_build_and_new_headings(self):
+    def test_the_tree_is_the_released_one_but_for_the_files_of_the_build_new_headings_and_settings(self):
         root, tree = self.directory / "root", self.directory / "tree"
         kept = ("tests/integration/jobs/test_jobs.py", "deploy/monitoring/alerts.yml")
         for name in (*kept, *released_tree.FILES_OF_THE_BUILD):
             self.write(f"root/{name}", "released")
         self.write("root/docs/guide.md", "# Guide\nreleased\n")
         self.write(f"root/{released_tree.SUPPORT}/access_table.py", "")
+        self.write(f"root/{released_tree.SUPPORT}/harness.py", HARNESS)
         self.write(f"root/{released_tree.TEST_OF_EVERY_FIELD}", "")
         self.commit(root)
         for name in (*kept, *released_tree.FILES_OF_THE_BUILD):
@@ -211,12 +228,15 @@ class Tree(TemporaryTest):
 
         for _ in range(2):
             released_tree.extract(root, "HEAD", tree)
-            released_tree.adapt(root, "1.2.0", tree)
+            released_tree.adapt(root, "1.3.0", tree, {"log-level": "info", "acl.enabled": "false"})
 
         self.assertEqual({(tree / name).read_text() for name in kept}, {"released"})
         self.assertEqual({(tree / name).read_text() for name in released_tree.FILES_OF_THE_BUILD}, {"current"})
         self.assertEqual((tree / "docs/guide.md").read_text(), "# Guide\nreleased\n\n## More\n")
         self.assertEqual((tree / "docs/new/page.md").read_text(), "\n# Page\n")
+        node = runpy.run_path(tree / released_tree.SUPPORT / "harness.py")["Server"]()
+        self.assertEqual(node.launch(), {"DKRON_LOG_LEVEL": "debug", "DKRON_ACL_ENABLED": "false"})
+        self.assertEqual(node.environment, {"DKRON_LOG_LEVEL": "debug"})
         self.assertRaisesRegex(ValueError, "Use a full clone", released_tree.extract, root, "0000000", tree)
 
     def test_the_previous_release_is_the_last_one_listed(self):
