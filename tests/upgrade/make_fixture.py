@@ -11,6 +11,7 @@ import sys
 import tempfile
 
 from harness import Server, eventually, remove_with_jobs, run_dkron
+from killed_fixture import record_killed
 from managed_fixture import record_managed
 from open_work_fixture import record_open_work
 from owed_work_fixture import record_owed_work
@@ -237,6 +238,7 @@ def make(fixture, scratch):
     record_managed(fixture / "managed")
     record_open_work(fixture / "open-work")
     record_owed_work(fixture / "owed-work")
+    record_killed(fixture / "killed")
 
 
 def main():

@@ -1,8 +1,11 @@
 """Reads a server's stored state through the API, and compares it with what an earlier release returned."""
 
+import io
 import json
 import pathlib
 import tarfile
+
+from harness import eventually
 
 FIXTURES = pathlib.Path(__file__).resolve().parent / "fixtures"
 NODE_NAME = "server1"
@@ -100,6 +103,17 @@ def read_restored_state(server):
         for version in entry["history"]:
             del version["revision"]
     return state
+
+
+def wait_same_rows(servers):
+    """Compares the rows of a snapshot that each server takes of its own store, once it has applied every write so far.
+    The leader's own commands can still come between two snapshots, but rows that have diverged never become equal."""
+    def read(server):
+        server.get("/v1/jobs?consistent=true")
+        with tarfile.open(fileobj=io.BytesIO(server.call("GET", "/v1/snapshot?stale=true").body)) as archive:
+            return archive.extractfile("state.bin").read()
+
+    eventually(lambda: len(set(map(read, servers))) == 1, "all servers have the same rows")
 
 
 def differences(expected, actual, path=""):
