@@ -26,6 +26,7 @@ class ReleasedRunner:
     def run(self, names: list[str]) -> list[Outcome]:
         """Returns an outcome for each name, even if an interruption or a failed build kept that test from starting."""
         targets = {target for name in names for target in self.tests[name].targets} - CURRENT_PROGRAMS
+        targets.add("ui_packages")  # Some tests rely on the build of the program to install them.
         stage = self.runner.Stage("tools", sorted(targets), {PREFIX + name for name in names})
         run = self.runner.Run(self.suite, [stage])
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
