@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/pipelines/triggers/child_triggers.h"
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
@@ -276,9 +277,10 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
   if (run.lacks_root()) return end_step_without_root(txn, ended);
   if (run.is_reopened() || (!run.has_step() && ended.state.dependent_jobs().empty())) return {};
-  DK_ASSIGN(const bool is_current, has_graphs(txn));
   // A run that began before its job had children, or before version 9, has no pipeline run.
-  if (!is_current || !run.has_step()) return version9::end_step(txn, ended);
+  if (!run.has_step()) return trigger_without_pipeline(txn, ended);
+  DK_ASSIGN(const bool is_current, has_graphs(txn));
+  if (!is_current) return version9::end_step(txn, ended);
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(run)));
   const auto id = pipeline ? pipeline->graph().find(ended.state.name()) : std::nullopt;
   if (!id) return {};

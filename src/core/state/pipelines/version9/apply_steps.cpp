@@ -5,11 +5,10 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/machine.h"
-#include "core/state/pipelines/graph.h"
+#include "core/state/pipelines/triggers/child_triggers.h"
 #include "core/state/pipelines/version9/pipeline_editor.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
-#include "core/state/start/facts.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state::version9 {
@@ -63,85 +62,24 @@ void merge_values(const Map& added, Map* values) {
   for (const auto& [name, value] : added) (*values)[name] = value;
 }
 
-// Records that a run of `parent` has ended as `child` needs it. Returns whether it was the last.
-Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
-                    const store::Root& root) {
-  if (!needs_all(child)) return true;
-  const std::string key = store::keys::gathering(child.uid(), root.uid(), root.group());
-  DK_ASSIGN(auto stored, txn.find<store::Gathering>(key));
-  store::Gathering gathering = stored.value_or(store::Gathering());
-  std::set<std::string> there(gathering.parents().begin(), gathering.parents().end());
-  there.insert(parent);
-  const bool is_whole = std::all_of(child.parents().begin(), child.parents().end(),
-                                    [&there](const auto& name) { return there.count(name) != 0; });
-  if (is_whole) {
-    txn.batch().erase(key);
-    return true;
-  }
-  gathering.mutable_parents()->Assign(there.begin(), there.end());
-  txn.put(key, gathering);
-  if (stored) return false;
-  // Those that will never be complete, because a parent failed, make room for new ones.
-  std::vector<std::string> all;
-  const std::string rows = store::keys::gatherings_of(child.uid());
-  DK_TRY(txn.batch().scan(rows, store::keys::end_of(rows), [&all](std::string_view found, auto) {
-    all.emplace_back(found);
-    return true;
-  }));
-  if (all.size() > kGatherings) txn.batch().erase(all.front());
-  return false;
-}
-
 // After a resume, the steps decide. So they do in a backfill, which would displace the gatherings
 // of regular runs. A job that has a run is not started again.
-Result<bool> is_triggered(Txn& txn, PipelineEditor* pipeline, const store::JobDefinition& child,
-                          const std::string& parent, const store::Root& root) {
-  if (pipeline == nullptr || (pipeline->run().resumes() == 0 && !pipeline->run().is_backfill()))
-    return gather(txn, child, parent, root);
-  DK_ASSIGN(const auto step, pipeline->read(child.name()));
-  DK_ASSIGN(const auto verdict, judge_step(txn.batch(), pipeline->run(), child));
+Result<bool> is_triggered(Txn& txn, PipelineEditor& pipeline, const store::JobDefinition& child,
+                          const EndedRun& parent) {
+  if (pipeline.run().resumes() == 0 && !pipeline.run().is_backfill())
+    return gather_parent(txn, child, parent.state.name(), root_of(parent.run));
+  DK_ASSIGN(const auto step, pipeline.read(child.name()));
+  DK_ASSIGN(const auto verdict, judge_step(txn.batch(), pipeline.run(), child));
   return verdict.outcome == RunSummary::RUNNING && step.open_runs() == 0 && step.group() == 0;
 }
 
-// A recovery can recall a job that only the lost servers had in the pipeline. The graph of the run
-// then decides about its own steps.
-Result<bool> is_left_to_graph(Txn& txn, const store::Root& root, const std::string& parent,
-                              const std::string& child) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kUnreportedStepsVersion) return false;
-  DK_ASSIGN(const auto run, find_pipeline(txn.batch(), root));
-  if (!run) return false;
-  DK_ASSIGN(const auto graph, find_graph(txn.batch(), root.uid(), run->graph_id()));
-  return graph != nullptr && !graph->find(parent) && graph->find(child);
-}
-
-Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::JobState& state,
-                              const store::OpenGroup& run) {
-  const bool has_succeeded = outcome_of(run) == RunSummary::SUCCESS;
-  store::FollowUp follow_up;
-  *follow_up.mutable_root() = root_of(run);
-  for (const std::string& name : state.dependent_jobs()) {
-    DK_ASSIGN(const auto child, txn.find<store::JobDefinition>(store::keys::definition(name)));
-    if (!child || !follows(*child, has_succeeded)) continue;
-    if (name == state.name()) {  // Its trigger would be taken for the turn of a queued run.
-      DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-      if (version >= kStartRulesVersion) continue;
-    }
-    DK_ASSIGN(const bool is_left, is_left_to_graph(txn, root_of(run), state.name(), name));
-    if (is_left) continue;
-    DK_ASSIGN(const bool starts,
-              is_triggered(txn, pipeline, *child, state.name(), follow_up.root()));
-    if (starts) follow_up.add_children(name);
+Result<void> trigger_steps(Txn& txn, PipelineEditor& pipeline, const EndedRun& ended) {
+  return trigger_children(txn, ended, [&](const store::JobDefinition& child) -> Result<bool> {
+    DK_ASSIGN(const bool starts, is_triggered(txn, pipeline, child, ended));
     // Only a damaged state has a job that is its own child. Its trigger has no root.
-    if (starts && pipeline != nullptr && name != state.name()) DK_TRY(pipeline->add_run(*child));
-  }
-  if (follow_up.children().empty()) return {};
-  follow_up.set_uid(run.uid());
-  follow_up.set_group(run.group());
-  follow_up.set_job_name(state.name());
-  txn.put(store::keys::follow_up(run.uid(), run.group()), follow_up);
-  txn.publish(FollowUpOpened{std::move(follow_up)});
-  return {};
+    if (starts && child.name() != ended.state.name()) DK_TRY(pipeline.add_run(child));
+    return starts;
+  });
 }
 
 }  // namespace
@@ -187,10 +125,9 @@ Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
 Result<void> end_step(Txn& txn, const EndedRun& ended) {
   const store::JobState& state = ended.state;
   const store::OpenGroup& run = ended.run;
-  if (run.is_reopened() || (!run.has_step() && state.dependent_jobs().empty())) return {};
+  DK_ASSERT(run.has_step() && !run.is_reopened());
   DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root_of(run), end_time(txn, state)));
-  if (!pipeline || !run.has_step())
-    return speaks_for_job(run) ? trigger_children(txn, nullptr, state, run) : Result<void>();
+  if (!pipeline) return trigger_without_pipeline(txn, ended);
   DK_ASSIGN(auto step, pipeline->read(state.name()));
   // Of several runs of one step, a failure counts. A replaced run triggers no children.
   const bool has_failed =
@@ -201,7 +138,7 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
   step.set_is_replaced(run.is_replaced());
   *step.mutable_values() = run.step().produced();
   pipeline->end_run(std::move(step));
-  if (!run.is_replaced()) DK_TRY(trigger_children(txn, &*pipeline, state, run));
+  if (!run.is_replaced()) DK_TRY(trigger_steps(txn, *pipeline, ended));
   DK_TRY(pipeline->update_below(state.name()));
   return pipeline->save();
 }
