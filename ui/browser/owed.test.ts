@@ -226,15 +226,3 @@ test('a token finishes only the jobs that it may run, and is never denied', asyn
   expect(await node.call('GET', '/v1/audit?result=denied&caller=team')).toEqual([]);
   await finish(seen);
 });
-
-test('below cluster version 11, the form leaves the field out', async () => {
-  const node = await startAnother('--max-cluster-version=10');
-  const seen = await open('/jobs/create', {}, `${node.address}/ui/`);
-  const { page } = seen;
-  await fillForm(page, 'archive');
-  await press(page, 'Create job');
-  await page.getByRole('button', { name: 'Run now' }).waitFor();
-  expect(await page.getByText(/Must succeed|Owed work/).count()).toBe(0);
-  expect(await node.call('GET', '/v1/jobs/archive')).not.toHaveProperty('on_no_node');
-  await finish(seen);
-});

@@ -9,7 +9,7 @@ namespace {
 struct DetailRow {
   ErrorDetail detail;
   std::string_view name;
-  std::string_view old_text;  // A part of the message of the releases that send no name.
+  std::string_view old_text;  // A part of the message, for errors that have no name.
 };
 
 // Where an old message has two of these texts, the earlier row counts.

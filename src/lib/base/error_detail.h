@@ -45,8 +45,8 @@ enum class ErrorDetail : std::uint8_t {
 // "no_leader".
 std::string_view to_string(ErrorDetail detail);
 
-// The detail of another node's error. Releases up to 1.2.0 send no `name`, and only for them the
-// message is read. A name from a later release counts as None.
-ErrorDetail read_error_detail(std::string_view name, std::string_view message);
+// The detail of another node's error, or of a stored one. Dkron 4 sends no `name`, and releases up
+// to 1.2.0 stored none; only then is the message read. A name from a later release counts as None.
+ErrorDetail read_error_detail(std::string_view name, std::string_view message = {});
 
 }  // namespace dkron

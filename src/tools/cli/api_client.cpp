@@ -77,10 +77,8 @@ net::Headers error_headers(ErrorCode code, ErrorDetail detail) {
           {kErrorDetailHeader, std::string(to_string(detail))}};
 }
 
-// A server also responds with 503 to a write that may have been committed. An earlier release never
-// starts the text of that response with these words.
+// A server also responds with 503 to a write that may have been committed.
 bool is_refused_without_effect(const net::FetchResult& response) {
-  if (!ApiClient::names_its_error(response)) return response.body.starts_with("no leader");
   const ErrorDetail detail = ApiClient::detail_of(response);
   return detail == ErrorDetail::NoLeader || detail == ErrorDetail::Fenced;
 }
@@ -264,19 +262,12 @@ std::string ApiClient::error_text(const net::FetchResult& answer) {
   return std::string(go::trim_space(text)) + ". " + kCredentialsAdvice;
 }
 
-bool ApiClient::names_its_error(const net::FetchResult& answer) {
-  return !net::find_header(answer.headers, kErrorCodeHeader).empty();
-}
-
 ErrorDetail ApiClient::detail_of(const net::FetchResult& answer) {
-  const bool is_unknown = names_its_error(answer)
-                              ? net::find_header(answer.headers, kErrorCodeHeader) ==
-                                    to_string(ErrorCode::OutcomeUnknown)
-                              : says_outcome_unknown(answer.body);
-  if (is_unknown) return ErrorDetail::OutcomeUnknown;
+  if (net::find_header(answer.headers, kErrorCodeHeader) == to_string(ErrorCode::OutcomeUnknown))
+    return ErrorDetail::OutcomeUnknown;
   if (answer.status == kUnauthorized) return ErrorDetail::CredentialsRefused;
   if (answer.status == kForbidden) return ErrorDetail::PermissionDenied;
-  return read_error_detail(net::find_header(answer.headers, kErrorDetailHeader), answer.body);
+  return read_error_detail(net::find_header(answer.headers, kErrorDetailHeader));
 }
 
 Response ApiClient::send(net::FetchOptions request) const {

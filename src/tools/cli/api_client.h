@@ -86,10 +86,7 @@ class ApiClient {
     return answer.status >= 200 && answer.status < 300;
   }
   static std::string error_text(const net::FetchResult& answer);  // Of one that is no success.
-  // Also of one that is no success. Only a server of release 1.2.0 or earlier has its text read.
-  static ErrorDetail detail_of(const net::FetchResult& answer);
-  // False for such a server, and for a proxy.
-  static bool names_its_error(const net::FetchResult& answer);
+  static ErrorDetail detail_of(const net::FetchResult& answer);   // Also of one that is no success.
   // The error with that text and that detail.
   static std::unexpected<Error> failure(const net::FetchResult& answer,
                                         ErrorCode code = ErrorCode::Internal) {

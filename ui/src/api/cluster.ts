@@ -72,9 +72,8 @@ export const useJobDiff = (server: string) =>
       get<{
         total: number;
         jobs: JobDifference[];
-        includes_holds?: boolean;
-        objects_total?: number;
-        objects?: (Pick<JobDifference, 'name' | 'difference'> & { kind: string })[];
+        objects_total: number;
+        objects: (Pick<JobDifference, 'name' | 'difference'> & { kind: string })[];
       }>(`v1/recovery/diff?server=${encodeURIComponent(server)}`, signal),
     refetchInterval: false,
     refetchOnWindowFocus: false,

@@ -38,7 +38,6 @@ const runProbe = (attempt: number) =>
       close();
       setTimeout(() => resolve(runProbe(attempt + 1)), PROBE_RETRY_MS);
     });
-    source.addEventListener('leader', () => finish(true)); // An older server sends real events.
     source.onerror = () => {
       probe = undefined;
       finish(false);

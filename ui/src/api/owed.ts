@@ -1,6 +1,6 @@
 // Owed work: scheduled times that should have succeeded.
 import { useInfiniteQuery } from '@tanstack/react-query';
-import { ApiError, get, isMissing } from './client';
+import { get } from './client';
 import { pollInterval } from './live';
 import { useMayOnJob } from './permissions';
 import type { Schemas } from './types';
@@ -13,13 +13,8 @@ type OwedList = Schemas['OwedList'];
 const PAGE = '10';
 const POLL_MS = 2_000; // A step gets no event when the entries of its root change.
 
-/** A cluster below version 11 has no list, and owes nothing. */
 export const readOwed = (search: Record<string, string>, signal?: AbortSignal) =>
-  get<OwedList>(`v1/owed?${new URLSearchParams(search)}`, signal).catch((error): OwedList => {
-    if (isMissing(error) || (error instanceof ApiError && error.status === 409))
-      return { entries: [], closed: [] };
-    throw error;
-  });
+  get<OwedList>(`v1/owed?${new URLSearchParams(search)}`, signal);
 
 /** What a job or step owes, oldest first, and its marks and dismissals. */
 export function useOwed(job: string) {

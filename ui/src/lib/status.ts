@@ -116,7 +116,7 @@ const TROUBLE_STATES: Record<Trouble, State> = {
   http_error: 'doubtful',
 };
 
-/** For a job without `troubles`, as an older server or the response to a save gives it. */
+/** For a job without `troubles`, as the response to a save gives it. */
 function guessTrouble(job: Job): Trouble | undefined {
   if (job.deadline_status) return job.deadline_status === 'missed' ? 'deadline_missed' : 'deadline_at_risk';
   if (job.status?.endsWith('failed')) return 'failing';

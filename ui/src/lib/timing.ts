@@ -18,7 +18,6 @@ export const suggestsRunOnce = (job: Draft) => hasOwnTimes(job) && schedulesOf(j
 export const withSuggestedDst = (job: Draft): Draft =>
   !job.dst_policy && suggestsRunOnce(job) ? { ...job, dst_policy: 'run_once_after_gap' } : job;
 
-/** Only for cluster version 11 or later. */
 export const withSuggestedWait = (job: Draft): Draft =>
   !job.on_no_node && suggestsWait(job) ? { ...job, on_no_node: 'wait' } : job;
 

@@ -33,7 +33,6 @@ import { jobAddress } from '../parts/palette';
 import { writeBlock, WriteButton } from '../parts/write-button';
 import { WasRefused } from './edit/group';
 import { JsonEditor } from './edit/json-editor';
-import { tracksOwedQuery } from './edit/must-succeed';
 import { NobodyWarning } from './edit/notify';
 import { Sections } from './edit/sections';
 
@@ -119,7 +118,6 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
       .fetchQuery({ ...previewQuery(draft, 1), retry: false })
       .catch(() => undefined);
     const timed = withSuggestedDst(withSuggestedWindow(draft, preview?.missed_run_window));
-    if (!(await client.fetchQuery(tracksOwedQuery).catch(() => false))) return timed;
     return withSuggestedWait(
       !draft.must_succeed && suggestsEach(draft) ? { ...timed, must_succeed: 'each' } : timed,
     );

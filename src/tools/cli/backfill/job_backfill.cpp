@@ -40,9 +40,9 @@ std::uint64_t backfill_count(const json::object& backfill, std::string_view fiel
   return static_cast<std::uint64_t>(config::read_int(text_of(backfill, field)));
 }
 
-// With `sends_dates`, the server reads a date, because only it knows its time zone.
+// The server reads a date, because only it knows its time zone.
 Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
-                                  const std::string& name, bool sends_dates) {
+                                  const std::string& name) {
   json::object request{{"missed_only", flags.is_on("missed-only")},
                        {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
@@ -51,7 +51,7 @@ Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
   for (const std::string_view end : {"from", "to"}) {
     const std::string text = flags.get(std::string(end), kBackfillOptions);
     request[end] = text;
-    if (sends_dates && model::read_date(text)) continue;
+    if (model::read_date(text)) continue;
     DK_ASSIGN(const auto span, read_job_time(client, name, text));
     // Today's date ends now.
     const Instant now = system_clock().wall().floor_seconds();
@@ -63,11 +63,7 @@ Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
 
 Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
                                     const std::string& name) {
-  auto body = post_backfill(flags, client, name, true);
-  // Release 1.0.0 accepts only times.
-  if (!body && body.error().detail == ErrorDetail::InvalidTime)
-    body = post_backfill(flags, client, name, false);
-  auto response = object_from(body);
+  auto response = object_from(post_backfill(flags, client, name));
   if (!response) return response;
   if (const json::array* warnings = (*response)["warnings"].if_array()) {
     for (const json::value& warning : *warnings) {
@@ -155,9 +151,7 @@ std::string backfill_summary(const json::object& backfill) {
     text += ", " + text_of(backfill, "pending") + (status == "running" ? " pending" : " not run");
   const std::string waits_for = text_of(backfill, "waiting_for");
   if (!waits_for.empty()) text += "; waiting for " + with_shown_times(waits_for);
-  // Servers up to 1.2.0 send only the text.
-  if (backfill.contains("waits_for_gap") ? is_true(backfill, "waits_for_gap")
-                                         : waits_for.starts_with("a gap"))
+  if (is_true(backfill, "waits_for_gap"))
     text += ". If the schedule has no such gap, disable the job until the backfill ends";
   return text;
 }

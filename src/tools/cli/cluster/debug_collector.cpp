@@ -43,22 +43,6 @@ json::object public_job_fields(const json::value& job) {
   return kept;
 }
 
-// Servers of earlier releases mask only some flags, so the command line is masked here again.
-void mask_process_variables(json::value* variables) {
-  json::value* line =
-      variables->is_object() ? variables->get_object().if_contains("cmdline") : nullptr;
-  if (line == nullptr) return;
-  std::vector<std::string> arguments;
-  if (const json::array* words = line->if_array()) {
-    for (std::size_t i = 1; i < words->size(); ++i) {
-      if ((*words)[i].is_string()) arguments.emplace_back((*words)[i].get_string());
-    }
-  }
-  arguments = config::mask_command_line(arguments);
-  arguments.insert(arguments.begin(), "dkron");
-  *line = json::value_from(arguments);
-}
-
 // The error page of a proxy may repeat the request's credentials, so only dkron's text is kept.
 std::string describe_status(const net::FetchResult& response) {
   std::string status = "status " + std::to_string(response.status);
@@ -77,8 +61,7 @@ class Collector {
       const auto value = get_json(endpoint.path);
       if (succeeded(endpoint.path, value)) add_json(endpoint.file, *value);
     }
-    if (auto variables = get_json("/debug/vars"); succeeded("/debug/vars", variables)) {
-      mask_process_variables(&*variables);
+    if (const auto variables = get_json("/debug/vars"); succeeded("/debug/vars", variables)) {
       add_json("variables.json", *variables);
     }
     if (auto metrics = get("/metrics"); succeeded("/metrics", metrics))

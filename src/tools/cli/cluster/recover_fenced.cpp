@@ -70,18 +70,10 @@ std::string diff_gaps(const json::object& diff) {
   for (const auto& [list, total] :
        {std::pair("jobs", "total"), std::pair("objects", "objects_total")}) {
     const std::string shown = std::to_string(array_in(diff, list).size());
-    if (diff.contains(list) && shown != text_of(diff, total))
+    if (shown != text_of(diff, total))
       text += "Only " + shown + " of " + text_of(diff, total) + " " + list + " are shown.\n";
   }
-  if (is_true(diff, "includes_holds")) return text;
-  if (diff.contains("objects")) {
-    return text +
-           "Holds, drains and pauses were not compared, because a server runs an older release.\n";
-  }
-  return text +
-         "Only jobs were compared, because a server runs an older release. Upgrade it to compare\n"
-         "calendars, pools, destinations, secrets, tokens and policies before you let the server\n"
-         "rejoin.\n";
+  return text;
 }
 
 // What follows the table.
@@ -89,9 +81,8 @@ std::string diff_text(const json::object& diff, const json::array& rows) {
   const std::string server = text_of(diff, "server");
   const std::string rejoin = "`dkron recover rejoin " + server + "`";
   if (rows.empty()) {
-    return "The fenced server " + server + " and the cluster have the same jobs" +
-           (diff.contains("objects") ? " and other objects. Run " + rejoin : "") + ".\n" +
-           diff_gaps(diff);
+    return "The fenced server " + server +
+           " and the cluster have the same jobs and other objects. Run " + rejoin + ".\n";
   }
   return diff_gaps(diff) +
          "\nWhat only one side has may have been deleted or revoked on the other side on purpose.\n"

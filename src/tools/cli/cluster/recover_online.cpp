@@ -34,9 +34,8 @@ std::string last_error_of(const ApiClient& client) {
   return text_of(object_in(client.ask("GET", "/v1/recovery", {}, kPollTimeout)), "last_error");
 }
 
-// A server of an earlier release refuses the field, so it is sent only if it is set.
 std::string with_backup_choice(json::object body, const Flags& flags) {
-  if (flags.is_on("ignore-backup")) body["ignore_backup"] = true;
+  body["ignore_backup"] = flags.is_on("ignore-backup");
   return json::serialize(body);
 }
 

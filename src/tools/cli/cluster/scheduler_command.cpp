@@ -128,10 +128,9 @@ Result<Reply> preview_resume(const Flags& flags, const std::string& missed) {
   }
   json::array deadlines;
   if (is_true(*response, "paused")) {
-    // An older server lacks the route, and an operator's token may not read any job.
+    // An operator's token may not read any job.
     const auto found = fetch_deadlines(client_of(flags), "in_danger=true&resume=" + missed);
-    if (!found && found.error().code != ErrorCode::NotFound)
-      print_warnings({"deadlines are not shown: " + found.error().message});
+    if (!found) print_warnings({"deadlines are not shown: " + found.error().message});
     deadlines = found.value_or(json::array());
   }
   if (!deadlines.empty()) (*response)["deadlines"] = deadlines;

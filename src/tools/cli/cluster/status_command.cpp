@@ -53,22 +53,9 @@ std::string status_sites(const json::array& sites) {
   return "Can lose site:      " + escape_control_characters(text) + "\n";
 }
 
-std::string status_notes(const json::object& health, std::string_view name,
-                         const std::string& label) {
-  std::string text;
-  for (const json::value& note : array_in(health, name)) {
-    if (note.is_string()) text += label + escape_control_characters(note.as_string()) + "\n";
-  }
-  return text;
-}
-
 std::string status_findings(const json::object& health, const std::string& server_url) {
   if (const json::object* attention = codec::find_object(&health, "attention"))
     return attention_text(*attention, server_url);
-  // Servers of release 1.0.0 report only sentences.
-  if (!health.contains("findings"))
-    return status_notes(health, "issues", "Issue: ") +
-           status_notes(health, "warnings", "Warning: ");
   std::string text = attention_entries_text(array_in(health, "findings"), "");
   if (health.contains("attention_error"))
     text += "Warning: the jobs could not be checked: " + text_of(health, "attention_error") + "\n";
@@ -257,7 +244,7 @@ Result<Reply> run_members(const Flags& flags) {
   DK_ASSIGN(Reply reply, fetch_list(flags, "/v1/members"));
   reply.table = &kMemberTable;  // It may stand in for `node list`.
   if (!shows_text(flags)) return reply;
-  // An older server lacks the route, and a token may lack the permission.
+  // A token may lack the permission.
   std::map<std::string, json::object> loads;
   for (const json::value& node :
        array_from(client_of(flags).call("GET", "/v1/nodes/load")).value_or(json::array())) {

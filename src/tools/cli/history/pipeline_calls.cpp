@@ -63,9 +63,7 @@ Result<HeldRuns> find_held_runs(const ApiClient& client, const std::vector<std::
     DK_ASSIGN(const auto runs, array_from(response.body));
     for (const json::value& value : runs) {
       const json::object* run = value.if_object();
-      // Release 1.1.0 ignores the filter.
-      if (run == nullptr || !run->contains("resume_obstacles"))
-        return fail(ErrorCode::Unsupported, "the server is too old to list the runs of a hold");
+      if (run == nullptr) return fail(ErrorCode::Corrupt, "the server's response is not a run");
       const char* time = text_of(*run, "scheduled_at").empty() ? "started_at" : "scheduled_at";
       held.emplace(text_of(*run, "id"), HeldRun{job, text_of(*run, time), text_of(*run, "resumes"),
                                                 is_true(*run, "may_have_been_finished")});
@@ -76,7 +74,7 @@ Result<HeldRuns> find_held_runs(const ApiClient& client, const std::vector<std::
 
 // Has the leader finish the runs even if this command is interrupted. Each is named by its time,
 // because the step may also be owed for failures. The command still resumes them itself if the
-// cluster is below version 11, or the caller may not run the root.
+// caller may not run the root.
 void request_finish(const ApiClient& client, HeldRuns::const_iterator first,
                     HeldRuns::const_iterator end) {
   for (; first != end; ++first) {

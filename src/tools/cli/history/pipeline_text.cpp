@@ -40,10 +40,6 @@ std::string step_counts_text(const json::object& run) {
   if (const json::value* given = run.if_contains("counts"); given && given->is_object()) {
     for (const auto& count : given->get_object())
       counts[count.key()] = config::read_int(text_of(given->get_object(), count.key()));
-  } else {  // Release 1.1.0 does not count them.
-    for (const json::value& step : array_in(run, "steps")) {
-      if (step.is_object()) ++counts[text_of(step.get_object(), "outcome")];
-    }
   }
   for (const json::value& step : array_in(run, "steps")) {
     if (!step.is_object() || !is_shown_as_running(step.get_object())) continue;

@@ -62,12 +62,8 @@ bool import_histories(ImportSource& source, const migrate::JobList& list,
       continue;
     }
     print_about_job(job.name, "warning: its history was not imported: " + sent.error().message);
-    // An older cluster lacks the route or the cluster version, and gets the definitions only.
-    const ErrorCode code = sent.error().code;
-    if (code == ErrorCode::NotFound) continue;
-    if (sent.error().detail == ErrorDetail::ClusterVersionTooLow) break;
     is_complete = false;
-    if (code == ErrorCode::Unavailable) break;
+    if (sent.error().code == ErrorCode::Unavailable) break;
   }
   if (imported > 0) print_line("Imported the history of " + count_text(imported, "job"));
   return is_complete;

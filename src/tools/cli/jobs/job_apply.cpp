@@ -217,14 +217,9 @@ Result<std::size_t> count_refusals(const jobfile::Plan& plan, const JobStore& st
 
 Result<void> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   std::fflush(stdout);
-  const auto refused = count_refusals(plan, store);
-  if (!refused && refused.error().code == ErrorCode::Unsupported) {
-    print_warnings({refused.error().message});
-    return {};
-  }
-  if (!refused) return fail(refused.error());
-  if (*refused == 0) return {};
-  return fail(ErrorCode::Conflict, "the server would refuse " + count_text(*refused, "change"));
+  DK_ASSIGN(const std::size_t refused, count_refusals(plan, store));
+  if (refused == 0) return {};
+  return fail(ErrorCode::Conflict, "the server would refuse " + count_text(refused, "change"));
 }
 
 // `outputs` are further arguments for JobStore::carry_out().

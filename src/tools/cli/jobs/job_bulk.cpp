@@ -32,8 +32,6 @@ Result<json::object> post_bulk(const ApiClient& client, const std::string& path,
                                const std::string& cursor) {
   DK_ASSIGN(const auto response,
             client.ask("POST", path + "&cursor=" + net::encode_query(cursor), {}, minutes(1)));
-  if (response.status == 404)
-    return fail(ErrorCode::Unsupported, "the server is too old to select jobs by filter");
   // Conflict: the server has refused the request as a whole.
   if (!ApiClient::is_success(response))
     return ApiClient::failure(response,

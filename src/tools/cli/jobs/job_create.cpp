@@ -197,10 +197,7 @@ std::string describe_created_nodes(const model::StringMap& tags) {
 std::string describe_recipients(const ApiClient& client, const model::Job& job) {
   const auto response =
       object_from(client.call("POST", "/v1/notifications/recipients", model::to_json(job)));
-  if (!response) {  // An older server cannot tell.
-    return "of failed and missed runs, if the servers have a " +
-           std::string(job.owner_email.empty() ? "webhook" : "webhook or a mail server");
-  }
+  if (!response) return "unknown: " + response.error().message;
   std::vector<std::string> names;
   for (const json::value& name : array_in(*response, "recipients")) {
     if (name.is_string()) names.emplace_back(name.get_string());
@@ -278,24 +275,13 @@ Result<std::vector<std::string>> send_created_job(JobStore& store, const model::
   return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
 }
 
-// An older cluster would refuse or ignore must_succeed and on_no_node.
-bool has_cluster_version_11(const ApiClient& client) {
-  const auto response = client.ask("GET", "/v1/owed?limit=1");
-  return response && ApiClient::is_success(*response);
-}
-
 Result<Reply> create_job(const Flags& flags) {
   const Instant now = system_clock().wall();
   const bool is_dry_run = flags.is_on("dry-run");
   const bool as_json = wants_json_file(flags);
   DK_ASSIGN(model::Job job, read_created_job(flags, now));
   const bool is_offline = is_dry_run && flags.has("format");
-  const bool has_each_time = !model::find_must_succeed_notice(job).empty();
-  if (has_each_time || !job.on_no_node.empty()) {
-    const bool is_current = is_offline || has_cluster_version_11(client_of(flags));
-    if (is_current && has_each_time) job.must_succeed = "each";
-    if (!is_current) job.on_no_node.clear();
-  }
+  if (!model::find_must_succeed_notice(job).empty()) job.must_succeed = "each";
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_offline) {
     print_warnings(jobfile::find_job_warnings(job, executors_for_checks(), now));

@@ -152,9 +152,8 @@ Result<Reply> roll_back_job(const Flags& flags) {
     DK_ASSIGN(const auto warning, store.carry_out(step));
     print_line(fmt::format("job {} rolled back to revision {}", name, number));
     print_item_warning(warning);
-  } else if (const auto tried = store.try_out(step);
-             !tried && tried.error().code != ErrorCode::Unsupported) {
-    return fail(tried.error());
+  } else {
+    DK_TRY(store.try_out(step));
   }
   if (step.after->disabled != earlier.disabled) {
     print_line(step.after->disabled ? "  note: it stays disabled; use `dkron job enable`"

@@ -58,7 +58,6 @@ Result<JobNames> find_running_jobs(const Flags& flags) {
   return names;
 }
 
-// An older server lacks the route.
 JobNames find_waiting_jobs(const Flags& flags) {
   const auto attempts =
       array_from(client_of(flags).call("GET", "/v1/waiting?_end=1000")).value_or(json::array());
@@ -115,15 +114,14 @@ constexpr Column kJobColumns[] = {
     {"LAST", "last_success last_error", last_run_cell},
     {"EXPECTED-END", "+expected_end", time_of, Column::Shown::OnRequest},
     {"ATTENTION",
-     "troubles name status disabled disabled_reason deadline_status failed_pipeline_step "
-     "blocked_by success_overdue last_missed last_success ignored_http_status held_since held_by "
+     "troubles name failed_pipeline_step blocked_by ignored_http_status held_since held_by "
      "held_reason @AttentionEntry/code",
      attention_cell, Column::Shown::IfAny},
     {"CAUSE", "@AttentionEntry/cause", cause_cell, Column::Shown::OnRequest},
     {"DESCRIPTION", "description", description_cell, Column::Shown::IfAny}};
 constexpr Table kJobTable{"Job JobTroubles", kJobColumns, "name"};
 
-// The entries of the attention list by job. An older server lacks the route.
+// The entries of the attention list by job.
 using JobCauses = std::map<std::string, json::object>;
 JobCauses find_job_causes(const Flags& flags, const std::string& filters) {
   const auto list = object_from(client_of(flags).call("GET", "/v1/attention?limit=200" + filters))

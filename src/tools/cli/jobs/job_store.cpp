@@ -99,14 +99,6 @@ Result<std::string> warning_of_write(const Result<net::FetchResult>& response) {
 Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResult>& response) {
   if (!response)
     return fail(ErrorCode::Unavailable, response.error().message, response.error().detail);
-  // A missing pool is also reported with status 404. A server that names its errors has the route.
-  const bool lacks_route =
-      response->status == 405 ||
-      (response->status == 404 && !ApiClient::error_text(*response).starts_with("pool "));
-  if (lacks_route && !ApiClient::names_its_error(*response)) {
-    return fail(ErrorCode::Unsupported,
-                "the server is too old to check permissions, secrets and the cluster version");
-  }
   if (!ApiClient::is_success(*response)) return ApiClient::failure(*response, ErrorCode::Io);
   DK_ASSIGN(const auto body, view_response(response->body, codec::ValueKind::Map));
   std::vector<std::string> warnings;
@@ -152,10 +144,6 @@ Result<jobfile::Stored<store::Pool>> JobStore::find_pool(const std::string& name
 
 Result<jobfile::Stored<store::Destination>> JobStore::find_destination(const std::string& name) {
   const auto response = client_.ask("GET", stored_destination_path(name));
-  if (response && response->status == 404 && !ApiClient::names_its_error(*response)) {
-    return fail(ErrorCode::Unsupported,
-                "cannot use destination " + name + ": the server is too old; upgrade it first");
-  }
   const auto read = [&name](const std::string& body) -> Result<store::Destination> {
     DK_ASSIGN(json::object all, object_from(body));
     json::object settings;  // A newer server may send fields that parse_destination() refuses.

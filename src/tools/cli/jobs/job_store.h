@@ -33,7 +33,6 @@ class JobStore final : public jobfile::ClusterView {
   Result<jobfile::Stored<model::Job>> find_job(const std::string& name) override;
   Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
   Result<jobfile::Stored<store::Pool>> find_pool(const std::string& name) override;
-  // Unsupported if the server is too old to have destinations.
   Result<jobfile::Stored<store::Destination>> find_destination(const std::string& name) override;
   Result<jobfile::AddressComparison> compare_address(
       const alerts::DestinationRequest& request) override;
@@ -54,8 +53,7 @@ class JobStore final : public jobfile::ClusterView {
                                 std::string* generated_key) const;
   // What the server had to say about the saved jobs, beyond the notices of their steps.
   std::vector<std::string> further_notices() const { return jobfile::describe_notices(notices_); }
-  // The server's warnings, or why it would refuse the step. Nothing is written. Unsupported if the
-  // server is too old to tell.
+  // The server's warnings, or why it would refuse the step. Nothing is written.
   Result<std::vector<std::string>> try_out(const jobfile::PoolStep& step) const;
   Result<std::vector<std::string>> try_out(const jobfile::DestinationStep& step) const;
   Result<std::vector<std::string>> try_out(const jobfile::CalendarStep& step) const;

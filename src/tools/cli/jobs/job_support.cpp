@@ -10,7 +10,6 @@
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "lib/net/loop.h"
-#include "roles/api/jobs/job_troubles.h"
 #include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_store.h"
 #include "tools/cli/time_text.h"
@@ -27,38 +26,6 @@ model::Job schedule_fields_of(const json::object& stored) {
     if (entry.is_string()) job.schedules.emplace_back(entry.get_string().c_str());
   }
   return job;
-}
-
-// For releases up to 1.2.0, which do not list a job's troubles.
-bool shows_trouble(const json::object& job, api::Trouble trouble) {
-  using enum api::Trouble;
-  const bool is_enabled = !is_true(job, "disabled");
-  const std::string deadline = text_of(job, "deadline_status");
-  switch (trouble) {
-    case AutoDisabled: return job.contains("disabled_reason");
-    case DeadlineMissed: return deadline == "missed";
-    case DeadlineAtRisk: return !deadline.empty() && deadline != "missed";
-    case Failing: return is_enabled && text_of(job, "status").ends_with("failed");
-    case PipelineFailed: return is_enabled && !text_of(job, "failed_pipeline_step").empty();
-    case Blocked: return is_enabled && job.contains("blocked_by");
-    case Overdue: return is_true(job, "success_overdue");
-    case Late: return false;  // That takes the server's clock.
-    case Missed:
-      return is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success");
-    case NoNode:
-    case Owed: return false;  // An older server knows neither.
-    case HttpError: return is_enabled && job.contains("ignored_http_status");
-  }
-  return false;
-}
-
-std::vector<std::string> trouble_codes(const json::object& job) {
-  if (job.contains("troubles")) return strings_in(job, "troubles");
-  std::vector<std::string> codes;
-  for (const api::TroubleKind& kind : api::kTroubleKinds) {
-    if (shows_trouble(job, kind.trouble)) codes.emplace_back(kind.code);
-  }
-  return codes;
 }
 
 // Any other code reads as words, including those of later releases.
@@ -129,7 +96,7 @@ std::string job_trigger(const json::object& job) {
 }
 
 std::string job_attention(const json::object& job) {
-  std::vector<std::string> codes = trouble_codes(job);
+  std::vector<std::string> codes = strings_in(job, "troubles");
   // A root whose own run has failed the pipeline has only one problem.
   if (std::ranges::count(codes, "failing") > 0 &&
       text_of(job, "failed_pipeline_step") == text_of(job, "name"))

@@ -7,10 +7,9 @@
 namespace dkron::cli {
 namespace {
 
-TEST(JobAttention, shows_the_servers_list_and_computes_it_only_without_one) {
+TEST(JobAttention, shows_the_servers_list) {
   json::object job{{"name", "a"},
-                   {"status", "failed"},
-                   {"deadline_status", "missed"},
+                   {"troubles", {"deadline_missed", "failing", "pipeline_failed"}},
                    {"failed_pipeline_step", "b"}};
   EXPECT_EQ(job_attention(job), "deadline missed, failing, pipeline failed at b");
   job["failed_pipeline_step"] = "a";

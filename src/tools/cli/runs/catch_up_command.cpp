@@ -207,9 +207,7 @@ int report_jobs_over_limit(const json::array& jobs) {
   int status = 0;
   for (const json::value& value : jobs) {
     const json::object& job = value.get_object();
-    if (read_error_detail(text_of(job, "obstacle_detail"), text_of(job, "obstacle")) !=
-        ErrorDetail::TooManyTimes)
-      continue;
+    if (read_error_detail(text_of(job, "obstacle_detail")) != ErrorDetail::TooManyTimes) continue;
     print_notes("error: ", {"job " + text_of(job, "job") +
                             " was not caught up: " + text_of(job, "obstacle") + ", with --until"});
     status = 1;
@@ -225,8 +223,6 @@ Result<int> dismiss_missed(const Flags& flags, const ApiClient& client, bool is_
   json::array& jobs = missed->at("jobs").get_array();
   std::uint64_t times = 0;
   for (const json::value& job : jobs) {
-    if (!job.get_object().contains("undecided"))
-      return fail(ErrorCode::Unsupported, "the server is too old to dismiss times; upgrade it");
     times += missed_number(job.get_object(), "undecided");
   }
   if (times == 0 && !is_quiet) print_line("Nothing to dismiss. For earlier times, add --since.");

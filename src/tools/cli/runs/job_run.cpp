@@ -146,7 +146,7 @@ Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::stri
   }
 }
 
-// True if the server does not say, as one of an earlier release.
+// True if the server does not say, so that the request itself reports the error.
 bool has_capability(const ApiClient& client, const std::string& name, const char* capability) {
   const auto self =
       client.call("GET", "/v1/acl/self?job=" + net::encode_query(name)).and_then(parse);
@@ -177,12 +177,6 @@ void await_record(const ApiClient& client, const std::string& name, const std::s
   }
   const auto run = object_from(client.call("GET", job_path(name) + "/runs/" + group));
   if (run && is_true(*run, "waiting")) note_waiting(group);
-}
-
-// False also for a server of an earlier release, which cannot report the result of one run.
-bool can_stream_output(const ApiClient& client, const std::string& name) {
-  return has_capability(client, name, "logs") &&
-         client.call("GET", job_path(name) + "/runs/0").has_value();
 }
 
 // Prints the output of the run's executions that are not in `shown`, one after another.
@@ -292,7 +286,6 @@ Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run,
   return job_status;
 }
 
-// Release 1.1.0 refuses --job-only, so a script that must also work there sets the variable.
 Result<bool> waits_for_job_only(const Flags& flags) {
   const char* variable = std::getenv("DKRON_WAIT");
   const std::string_view scope = variable == nullptr ? "" : variable;
@@ -308,7 +301,7 @@ struct ReplayConsent {
   bool is_confirmed = false;
 };
 
-// Servers up to 1.2.0 have no preview. The replay itself reports any other error.
+// If the preview fails, the replay itself reports the error.
 Result<ReplayConsent> warn_before_replay(const Flags& flags, const ApiClient& client,
                                          const std::string& path) {
   const auto preview = object_from(client.call("GET", path + "?consistent=true"));
@@ -333,7 +326,7 @@ Result<Reply> start_run(const Flags& flags, const std::string& name, const std::
   DK_ASSIGN(const auto consent, action == "/run"
                                     ? ReplayConsent()
                                     : warn_before_replay(flags, client, job_path(name) + action));
-  const bool streams = waits && !is_quiet && can_stream_output(client, name);
+  const bool streams = waits && !is_quiet && has_capability(client, name, "logs");
   const std::string path = job_path(name) + action +
                            "?wait=" + (waits && !streams ? "true" : "false") +
                            "&respect_concurrency=" + (respects ? "true" : "false") +

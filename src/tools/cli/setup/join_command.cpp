@@ -143,7 +143,6 @@ Result<void> join_first(const NodeFiles& files, const Flags& flags, const trust:
   }
   DK_TRY(files.make_node_directories());
   DK_ASSIGN(const auto state, enroll_node(files.user, store, token, name));
-  // A server of an earlier release does not name the region.
   const std::string& region = state.joined_region();
   const bool takes_region = !flags.has("region") && !region.empty() &&
                             region != flags.get("region", config::agent_options());

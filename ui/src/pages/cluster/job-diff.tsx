@@ -84,15 +84,7 @@ export function JobDiff({ server }: { server: string }) {
           Showing {formatCount(jobs.length)} of {formatCount(data.total)} jobs that differ.
         </p>
       )}
-      {data && !data.objects && (
-        <p className="note">Only jobs were compared, because a server runs an older release.</p>
-      )}
-      {data?.objects && !data.includes_holds && (
-        <p className="note">
-          Holds, drains and pauses were not compared, because a server runs an older release.
-        </p>
-      )}
-      {data?.objects && data.objects.length > 0 && (
+      {data && data.objects.length > 0 && (
         <>
           <p className="note">
             These objects differ too. Copy those that you need with <code>dkron recover merge</code>.

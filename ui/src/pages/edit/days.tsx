@@ -1,5 +1,4 @@
 // The days on which a job runs, and its further schedules.
-import { useQuery } from '@tanstack/react-query';
 import { Link } from 'react-router';
 import { useCalendars } from '../../api/queries';
 import { type Draft, hasCalendars, listOf, ON_CLOSED, type Put, schedulesOf } from '../../lib/draft';
@@ -8,7 +7,6 @@ import { Allowed } from '../../parts/allowed';
 import { Select, Several, TextField } from '../../parts/fields';
 import { FurtherSchedules } from './further-schedules';
 import { Group } from './group';
-import { tracksOwedQuery } from './must-succeed';
 
 interface Props {
   draft: Draft;
@@ -53,8 +51,7 @@ function Calendars({ draft, put }: Props) {
 }
 
 function OnClosed({ draft, put }: Props) {
-  const isSupported = useQuery(tracksOwedQuery).data;
-  if (!hasCalendars(draft) || !(isSupported || draft.on_closed)) return null;
+  if (!hasCalendars(draft)) return null;
   return (
     <Select
       label="On a closed day"

@@ -1,12 +1,11 @@
 // What happens to a scheduled time during an outage, without a node, and when the clocks change.
-import { useQuery } from '@tanstack/react-query';
 import type { Draft, Put } from '../../lib/draft';
 import { suggestsEach } from '../../lib/must-succeed';
 import { mayRunLate, suggestsRunOnce, suggestsWait, withoutRefused } from '../../lib/timing';
 import { parentsOf } from '../../lib/words';
 import { DurationField, Select } from '../../parts/fields';
 import { Group } from './group';
-import { MustSucceed, tracksOwedQuery } from './must-succeed';
+import { MustSucceed } from './must-succeed';
 import { useDraftPreview } from './preview';
 
 interface Props {
@@ -16,8 +15,6 @@ interface Props {
 }
 
 function OnNoNode({ draft, put, suggests }: Props) {
-  const isSupported = useQuery(tracksOwedQuery).data;
-  if (!isSupported && !draft.on_no_node) return null;
   const options: [NonNullable<Draft['on_no_node']>, string][] = [
     ['', suggests && suggestsWait(draft) ? 'Suggested: wait' : 'Default: fail'],
     ['fail', 'Fail'],

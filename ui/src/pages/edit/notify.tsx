@@ -29,7 +29,7 @@ export function DestinationChoice({ draft, put }: { draft: Draft; put: Put }) {
   );
 }
 
-/** It is only advice, so any error counts as no: the draft may be incomplete, or the server older. */
+/** It is only advice, so any error counts as no: the draft may be incomplete. */
 async function notifiesNobody(body: string): Promise<boolean> {
   try {
     const { name } = JSON.parse(body) as Draft;

@@ -1,5 +1,4 @@
 // A job's schedule and time zone, with its next times.
-import { useQuery } from '@tanstack/react-query';
 import { isMissing } from '../../api/client';
 import { fromCrontab } from '../../lib/crontab';
 import { type Draft, type Put, schedulesOf, withSchedules } from '../../lib/draft';
@@ -9,7 +8,7 @@ import { suggestsWait } from '../../lib/timing';
 import { describeSchedule, parentsOf } from '../../lib/words';
 import { TextField } from '../../parts/fields';
 import { NextRuns } from '../../parts/next-runs';
-import { MustSucceed, tracksOwedQuery } from './must-succeed';
+import { MustSucceed } from './must-succeed';
 import { useDraftPreview } from './preview';
 
 const EXAMPLES: [string, string][] = [
@@ -32,16 +31,11 @@ export function When({ draft, put, suggests }: Props & { suggests: boolean }) {
   const zone = draft.timezone ?? '';
   const { timed, preview, suggested } = useDraftPreview(draft, suggests);
   const isChild = parentsOf(draft).length > 0;
-  const canWait = useQuery(tracksOwedQuery).data;
   const choices = [
     suggested &&
       !draft.missed_runs &&
       `After an outage, the latest missed run starts up to ${suggested} late.`,
-    suggests &&
-      canWait &&
-      !draft.on_no_node &&
-      suggestsWait(draft) &&
-      'If no node is available, the run waits for one.',
+    suggests && !draft.on_no_node && suggestsWait(draft) && 'If no node is available, the run waits for one.',
     !draft.dst_policy && timed.dst_policy && 'When the clocks change, it still runs once.',
   ].filter(Boolean);
   const words = schedule && describeSchedule(schedule, draft.name, zone);
