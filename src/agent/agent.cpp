@@ -1,5 +1,6 @@
 #include "agent/agent.h"
 
+#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sysexits.h>
 #include <unistd.h>
@@ -23,6 +24,7 @@
 #include "agent/security.h"
 #include "agent/start_checks.h"
 #include "agent/temporary_data_dir.h"
+#include "core/state/features.h"
 #include "domain/config/address.h"
 #include "domain/model/unicode.h"
 #include "extensions/discovery/discovery.h"
@@ -45,6 +47,13 @@ Result<void> check_config(const config::Config& config) {
   }
   if (!model::is_valid_utf8(config.node_name))
     return invalid("config: node-name is not valid UTF-8");
+  if (config.max_cluster_version != 0 && config.max_cluster_version < state::kOldestLiveVersion) {
+    return invalid(fmt::format(
+        "config: max-cluster-version must be at least {}, because this release can only be rolled "
+        "back to {}. Remove the setting. If the cluster is below that version, upgrade it to {} "
+        "first, or stop all nodes and upgrade them together",
+        state::kOldestLiveVersion, state::kOldestLiveRelease, state::kOldestLiveRelease));
+  }
   if (auto known = check_plugin_settings(config); !known) return known;
   if (config.encrypt.empty()) return {};
   const auto key = decode_base64(config.encrypt);
@@ -112,9 +121,8 @@ Result<void> check_join_texts(const config::Config& config) {
   return {};
 }
 
-// Only the form counts, because a failed name lookup must not cause a setting to be ignored.
-Result<void> check_config_and_addresses(const config::Config& config) {
-  if (auto checked = check_config(config); !checked) return checked;
+// Only the form counts, because a name lookup may fail during a boot and succeed later.
+Result<void> check_address_forms(const config::Config& config) {
   for (const auto* text : {&config.bind_addr, &config.advertise_addr, &config.http_addr}) {
     if (text->find("{{") != text->npos || config::split_host_port(*text, 0)) continue;
     if (const auto addresses = resolve_addresses(config); !addresses)
@@ -123,13 +131,12 @@ Result<void> check_config_and_addresses(const config::Config& config) {
   return check_join_texts(config);
 }
 
-// The first attempt drops a malformed address that earlier releases did not read. Any other one is
-// reported where it is used.
+// A malformed address is reported where it is used.
 Result<config::Loaded> load_checked(const config::Sources& sources) {
-  return load_with_credentials(sources, [](const config::Sources& given) {
-    auto loaded = load_node_settings(given, check_config_and_addresses);
-    if (loaded) return loaded;
-    return load_node_settings(given, check_config);
+  return load_with_credentials(sources, [](const config::Sources& given) -> Result<config::Loaded> {
+    DK_ASSIGN(config::Loaded loaded, load_node_settings(given));
+    DK_TRY(check_config(loaded.config));
+    return loaded;
   });
 }
 
@@ -140,7 +147,7 @@ Result<log::Level> read_level(const std::map<std::string, std::string>& values) 
 // Whether another start would fail too. During a boot, a name, interface or file may appear later.
 bool has_invalid_settings(const config::Sources& sources) {
   auto loaded = load_checked(sources);
-  if (!loaded || !check_config_and_addresses(loaded->config)) return true;
+  if (!loaded || !check_address_forms(loaded->config)) return true;
   config::Config& config = loaded->config;
   config.statsd.dog.clear();  // Its check looks up a name.
   const auto addresses = resolve_addresses(config);

@@ -26,6 +26,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .store = replica.store(),
       .index = replica.index(),
       .raft = replica.raft(),
+      .cluster_version = [&replica] { return replica.cluster_version(); },
       .propose =
           [&replica, &instruments = services.instruments, &guard = services.epoch_guard](
               auto commands, raft::ProposeCallback done, bool linger) {
@@ -98,16 +99,18 @@ archive::TenureKeeper::Services tenure_services(const LeaderParts::Services& ser
   };
   const auto start_backups = [&core, &parts, &replica, is_copy](std::uint64_t tenure) {
     // The state now knows of the copy.
-    if (tenure != 0 && *is_copy)
+    if (*is_copy)
       *is_copy = !core.workers().try_post(std::bind_front(claim_directory, core.config().data_dir));
     parts.snapshots.start();
     const raft::Identity identity = replica.raft().identity();
     if (parts.backup != nullptr)
       parts.backup->start({{identity.cluster_id, identity.recovery_epoch}, tenure});
   };
-  return {core.loop(),     system_clock(),
-          system_random(), [&replica] { return replica.cluster_version(); },
-          describe,        std::bind_front(propose_one, std::ref(parts.leader)),
+  return {core.loop(),
+          system_clock(),
+          system_random(),
+          describe,
+          std::bind_front(propose_one, std::ref(parts.leader)),
           start_backups};
 }
 
@@ -166,7 +169,6 @@ LeaderParts::LeaderParts(const Services& services)
                     [this] { return version_keeper.required_to_join(); }}),
       region_keeper({services.core.loop(), system_clock(), services.replica.raft(),
                      services.core.peers(),
-                     [&replica = services.replica] { return replica.cluster_version(); },
                      std::bind_front(propose_one, std::ref(leader)),
                      [this](const auto& done) { hand_over.start("", done); }}),
       tenure(tenure_services(services, *this)),
@@ -196,8 +198,6 @@ LeaderParts::LeaderParts(const Services& services)
   services.replica.subscribe(
       server::Replica::Stage::BeforeIndex,
       [this](const state::Change& change) { state::notify(router, change); });
-  processing.use_outbox_if(
-      [&replica = services.replica] { return replica.cluster_version() >= state::kOutboxVersion; });
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(region_keeper));
   leader.add_duty({.stop = [this] { tenure.stop(); }});

@@ -98,8 +98,8 @@ Result<void> Security::follow(server::Replica& replica, state::Control& control,
     if (control.is_leader() || control.leader_name().empty()) return done({});
     status.catch_up(done);
   });
-  audit_.replicate_with([&control, &replica](std::string payload, const auto& done) {
-    if (replica.cluster_version() < 5 || control.leader_name().empty()) return done(false);
+  audit_.replicate_with([&control](std::string payload, const auto& done) {
+    if (control.leader_name().empty()) return done(false);
     control.submit({state::Kind::AppendAudit, std::move(payload)},
                    [done](const Result<std::string>& written) { done(written.has_value()); });
   });

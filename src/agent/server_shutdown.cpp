@@ -107,7 +107,7 @@ void ServerShutdown::drain() {
 
 // Servers may have failed during the drain. If the remaining ones cannot commit the removal, they
 // lose their leader, and restarting this server would not help them. The leader has the last word
-// (cluster/leave_queue.h); this check decides when there is no leader, or one of release 0.1.0.
+// (cluster/leave_queue.h); this check decides when there is no leader.
 void ServerShutdown::await_removal() {
   if (is_forced_) return remove_from_raft();
   const std::string& name = services_.core.config().node_name;
@@ -129,8 +129,6 @@ void ServerShutdown::request_leave() {
   services_.core.client().request_leave(leader, services_.core.config().node_name,
                                         [this](const Result<void>& removed) {
                                           if (removed) return close();
-                                          if (removed.error().code == ErrorCode::Unsupported)
-                                            return remove_from_raft();
                                           keep_waiting(removed.error());
                                         });
 }

@@ -43,7 +43,7 @@ class Structure(unittest.TestCase):
         pages = set(listed()) - {*listed("Development"), "operations/upgrade.md", "reference/upgrade-notes.md",
                                  "../CHANGELOG.md", "benchmarks.md"}
         found = {page: notes for page in pages if (notes := version_notes((DOCS / page).read_text()))}
-        self.assertEqual(found, {}, "Move these to the table in docs/reference/upgrade-notes.md")
+        self.assertEqual(found, {}, "Move these to docs/reference/upgrade-notes.md")
 
     def test_version_notes_are_recognized_across_links_and_lines(self):
         for text in ("It requires\n[cluster\nversion](upgrade.md) 10.", "never on an [older node](x.md)",

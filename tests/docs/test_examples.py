@@ -21,6 +21,7 @@ from harness import BINARY, ROOT, eventually, run_dkron  # noqa: E402
 from pages import BLOCK, PageTest, configure, localize, systemctl  # noqa: E402
 from receivers import Receiver, Web, WebServer  # noqa: E402
 from receivers import Smtp  # noqa: E402
+from versions import FLOOR  # noqa: E402
 
 PLUGINS = pathlib.Path(os.environ.get("DKRON_TEST_PLUGINS", ROOT / "build/release/tests/plugins"))
 # Unlike BLOCK, this also finds the indented blocks of a numbered list.
@@ -260,7 +261,7 @@ class Examples(PageTest):
             else:
                 self.run_command(command, server)
         self.run_block(bodies(rollback, "console")[0], server)
-        self.assertEqual(server.get("/v1/cluster/version")["cluster_version"], 1)
+        self.assertEqual(server.get("/v1/cluster/version")["cluster_version"], FLOOR)
 
         path.write_text("log-level: info\n")
         systemctl("restart", server)

@@ -25,7 +25,7 @@ ServerDrills::ServerDrills(Core& core, server::Replica& replica, Submit submit)
       .node_name = core.config().node_name,
       .location = settings.directory,
       .interval = settings.drill_interval,
-      .read = [this] { return can_record() ? rows_.value().drills : std::nullopt; },
+      .read = [this] { return rows_.value().drills; },
       .submit = std::move(submit),
       .is_leader =
           [&replica] { return replica.raft().status().role == raft::Status::Role::Leader; },
@@ -43,10 +43,6 @@ ServerDrills::Rows ServerDrills::read_rows(const store::Store& store) {
   auto lineage = state::Lineage::read(store.reader());
   if (!drills || !lineage) return {};
   return {std::move(*drills), std::move(*lineage)};
-}
-
-bool ServerDrills::can_record() const {
-  return replica_.cluster_version() >= state::kBackupRecordsVersion;
 }
 
 // Not on a worker: it can take an hour, and a hanging volume must not delay a shutdown. The
@@ -104,15 +100,9 @@ cluster::Findings ServerDrills::findings() const {
         "the drill on " + last.node() + " failed at " + time + ": " + last.failure()));
   }
   if (!schedule_->is_overdue()) return found;
-  if (can_record()) {
-    found.push_back(cluster::make_finding(
-        "drill_overdue", "",
-        "a drill is overdue: none has finished" + (last.node().empty() ? "" : " since " + time)));
-  } else {
-    found.push_back(
-        cluster::make_finding("drill_overdue", "", "scheduled drills require cluster version 10",
-                              "Upgrade all servers, and remove their max-cluster-version"));
-  }
+  found.push_back(cluster::make_finding(
+      "drill_overdue", "",
+      "a drill is overdue: none has finished" + (last.node().empty() ? "" : " since " + time)));
   return found;
 }
 

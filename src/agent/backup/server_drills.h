@@ -30,7 +30,6 @@ class ServerDrills {
     state::Lineage lineage = state::Lineage();
   };
   static Rows read_rows(const store::Store& store);
-  bool can_record() const;
   template <class Work, class Then>
   void run_detached(Work work, Then then);
   void find_backup(std::function<void(bool)> done);

@@ -2,6 +2,8 @@
 // changes of jobs, so that a health check does not visit them all. Main loop's thread.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -25,6 +27,7 @@ class JobFindings {
   std::set<std::string> at_risk_;
   std::set<std::string> missed_;
   std::set<std::string> owing_;
+  std::map<std::string, std::uint32_t> uncertain_;  // The owed times that may have run.
 };
 
 }  // namespace dkron::agent

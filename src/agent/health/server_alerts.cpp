@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "coordination/cluster/alerts/heartbeat_rule.h"
-#include "core/state/alerts/alert_rows.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/log.h"
 
@@ -85,9 +84,7 @@ void ServerAlerts::tick() {
   if (!health.leader.empty()) no_leader_sent_at_.reset();
   if (!announces) return;
   alert_outage(*router, health);
-  // A leader of an earlier release would clear it.
-  if (!health.leader.empty() && !services_.replica.is_loading_jobs() &&
-      services_.replica.cluster_version() >= state::kAlertsVersion)
+  if (!health.leader.empty() && !services_.replica.is_loading_jobs())
     add_findings(&health.findings, services_.owed_findings());
   services_.parts.incidents.observe(health.findings);
   withdraw_outdated(health);
@@ -145,7 +142,6 @@ bool ServerAlerts::reports_outages(const cluster::ClusterHealth& health, bool ne
     const bool lacks_keys =
         peer->is_witness || has_finding(health.findings, "secrets_undecryptable", peer->name);
     return std::tuple(needs_keys && lacks_keys, peer->is_draining,
-                      peer->max_version < state::kAnnouncedFindingsVersion,
                       has_finding(health.findings, "disk_full", peer->name), peer->is_standby,
                       peer->is_witness, peer->name);
   });
@@ -164,7 +160,7 @@ std::set<std::string> ServerAlerts::unchecked_codes() const {
     codes.insert("heartbeat_failing");
   if (services_.replica.is_loading_jobs())
     codes.insert({"pipelines_failed", "deadlines_at_risk", "deadlines_missed", "schedule_ahead",
-                  "work_owed"});
+                  "work_owed", "times_undecided"});
   return codes;
 }
 
@@ -178,8 +174,6 @@ void ServerAlerts::announce(const cluster::ClusterHealth& health) {
        .leader = is_blocked ? "" : health.leader,
        .is_leader = services_.parts.leader.is_established(),
        .reports_outages = reports_outages(health),
-       .can_record = services_.replica.cluster_version() >= state::kAnnouncedFindingsVersion,
-       .can_record_details = services_.replica.cluster_version() >= state::kAlertsVersion,
        .recorded = stored_.announced,
        .owned_by_others = services_.announced_by_others(),
        .unchecked_codes = unchecked_codes()});

@@ -1,5 +1,7 @@
 #include "agent/health/server_health.h"
 
+#include <fmt/format.h>
+
 #include <chrono>
 #include <set>
 #include <string>
@@ -34,6 +36,19 @@ cluster::Finding describe_full_store(const std::string& name, const Path& data_d
                                "Make " + std::to_string(kWriteBuffersMib + (bytes >> 20U)) +
                                    " MiB free in its data directory, which is enough to compact "
                                    "its whole store. The server then continues by itself");
+}
+
+// Gossip admits such a server only until the cluster has committed the version floor.
+cluster::Finding describe_outdated_node(const cluster::Peer& node) {
+  const std::string cause = fmt::format(
+      "{} {} supports only cluster version {}, and this release needs {}, so {}",
+      node.is_server ? "server" : "agent", node.name, node.max_version, state::kOldestLiveVersion,
+      node.is_server ? "the two cannot form a cluster" : "it gets no new runs");
+  if (!node.is_server) return cluster::make_finding("node_outdated", node.name, cause);
+  return cluster::make_finding(
+      "node_outdated", node.name, cause,
+      fmt::format("Upgrade the cluster to {} first, or stop all nodes and upgrade them together",
+                  state::kOldestLiveRelease));
 }
 
 cluster::Findings check_waits(const leader::Leader& leader) {
@@ -137,7 +152,6 @@ ServerHealth::ServerHealth(const Services& services)
           services.replica.is_loading_jobs() ? SIZE_MAX : services.replica.index().size()),
       regions_({services.core.loop(), system_clock(), services.core.request_workers(),
                 services.replica.store(), services.replica.raft(), services.core.peers(),
-                [&replica = services.replica] { return replica.cluster_version(); },
                 [&core = services.core](const model::Job& job) {
                   return leader::executor_need(job, core.executors(), core.peers());
                 },
@@ -147,7 +161,6 @@ ServerHealth::ServerHealth(const Services& services)
                      return may_be_unset(read_machine_clock(system_clock().wall())) ||
                             monitor_.may_be_behind(state::kClockBack);
                    }),
-      undecided_(services.parts.leader, services.core.request_workers()),
       steering_({services.core.loop(), system_clock(), services.replica.raft(),
                  services.core.peers(), services.parts.hand_over, services.core.config().node_name,
                  services.core.config().election_timeout(),
@@ -256,7 +269,6 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
     add_findings(&facts.reported, services_.alerts.outbox_findings());
-    add_findings(&facts.reported, undecided_.findings());
     facts.advice = services_.alerts.advice();
     if (!is_loading) add_findings(&facts.reported, job_findings_.findings());
     add_findings(&facts.reported, facts.regions->findings);
@@ -270,12 +282,8 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
       facts.server_placements[name] = {peer.datacenter, peer.is_witness, peer.leader_priority};
     }
     if (peer.is_alive() && peer.is_dkron4_server()) facts.dkron4_servers.insert(name);
-    if (has_leader && peer.is_alive() && peer.max_running_jobs != 0 &&
-        services_.replica.cluster_version() < 9) {
-      facts.reported.push_back(cluster::make_finding(
-          "node_limit_ignored", name,
-          "max-running-jobs of " + name + " is not enforced below cluster version 9"));
-    }
+    if (peer.is_alive() && peer.program().is_outdated())
+      facts.reported.push_back(describe_outdated_node(peer));
     if (has_leader && !peer.is_server && peer.status == gossip::MemberStatus::Failed)
       facts.failed_agents.insert(name);
   }

@@ -17,7 +17,6 @@
 #include "agent/health/backup_health.h"
 #include "agent/health/job_findings.h"
 #include "agent/health/server_alerts.h"
-#include "agent/health/undecided_times.h"
 #include "agent/leader_parts.h"
 #include "coordination/cluster/health/assessment.h"
 #include "coordination/cluster/health/job_coverage.h"
@@ -82,7 +81,6 @@ class ServerHealth {
   cluster::JobCoverage coverage_;
   cluster::RegionMonitor regions_;
   runner::ClockCheck clock_check_;
-  UndecidedTimes undecided_;
   JobFindings job_findings_;
   cluster::LeaderSteering steering_;
   cluster::SettingDigests settings_;

@@ -112,17 +112,13 @@ void ServerOutages::offer(const store::ReportOutageCommand& report,
     services_.submit(state::make_write(state::Kind::ReportOutage, report),
                      [done](const Result<std::string>& result) { done(result.has_value()); });
   };
-  if (services_.replica.cluster_version() < state::kOutagesVersion ||
-      !run_on_worker(services_.core.request_workers(), services_.core.loop(), is_news, commit))
+  if (!run_on_worker(services_.core.request_workers(), services_.core.loop(), is_news, commit))
     done(false);
 }
 
-// In place and without a sync, so it costs little and works on a full disk. Below the version, an
-// earlier release could take over the directory and leave the file to go stale.
+// In place and without a sync, so it costs little and works on a full disk.
 void ServerOutages::save(const store::Outage& outage) {
-  if (file_ == nullptr || is_saving_ ||
-      services_.replica.cluster_version() < state::kOutagesVersion)
-    return;
+  if (file_ == nullptr || is_saving_) return;
   store::LastLeader content;
   content.set_cluster_id(services_.replica.raft().identity().cluster_id);
   *content.mutable_outage() = outage;

@@ -8,6 +8,7 @@
 
 #include "coordination/recover/peers_file.h"
 #include "coordination/recover/recovery.h"
+#include "domain/config/readings.h"
 #include "lib/base/text/go_text.h"
 #include "storage/raft/identity.h"
 
@@ -56,9 +57,8 @@ std::optional<config::Config> find_previous_node(const config::Sources& sources,
 
 }  // namespace
 
-Result<config::Loaded> load_node_settings(const config::Sources& sources,
-                                          const config::ConfigCheck& check) {
-  auto current = config::load(sources, check);
+Result<config::Loaded> load_node_settings(const config::Sources& sources) {
+  auto current = config::load(sources);
   if (!current || !current->config.server) return current;
   use_stored_name(&*current);
   const auto previous = find_previous_node(sources, current->config);
@@ -66,7 +66,7 @@ Result<config::Loaded> load_node_settings(const config::Sources& sources,
   config::Sources pinned = sources;
   pinned.flags.given["node-name"] = {previous->node_name};
   pinned.flags.given["data-dir"] = {previous->data_dir.string()};
-  auto loaded = config::load(pinned, check);
+  auto loaded = config::load(pinned);
   if (!loaded) return loaded;
   loaded->warnings.push_back(fmt::format(
       "keeping node-name {} and data-dir {}, because earlier releases read the file that way and "

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "coordination/cluster/server_tags.h"
 #include "lib/base/log.h"
 
 namespace dkron::cluster {
@@ -33,8 +32,6 @@ void BootstrapRelay::check() {
     const bool has_it = peer != nullptr && peer->cluster_id == std::to_string(identity.cluster_id);
     if (is_removed || has_it) {
       settle(name);
-    } else if (peer != nullptr && is_first_release(*peer)) {
-      if (status.has_leader) settle(name);  // It would ignore the voters and the directory IDs.
     } else if (peer == nullptr || peer->is_alive()) {
       relay(identity, voter);
     }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordination/cluster/server_tags.h"
-
 namespace dkron::cluster {
 
 Dkron4Guard::Dkron4Guard(Services services)
@@ -20,19 +18,14 @@ void Dkron4Guard::decide() {
   std::string dkron4;         // The name of a live server.
   bool knows_dkron4 = false;  // A server that has failed can return at any time.
   bool has_other_agent = false;
-  bool has_first_node = false;
-  bool has_first_server = false;
   for (const auto& [name, peer] : services_.peers.all()) {
     knows_dkron4 |= peer.is_dkron4_server() && peer.status != gossip::MemberStatus::Left;
     if (!peer.is_alive()) continue;
     if (peer.is_dkron4_server() && !peer.rpc_address.empty() && dkron4.empty()) dkron4 = name;
     has_other_agent |= !peer.is_server && !peer.has_journal();
-    has_first_node |= is_first_release(peer);
-    has_first_server |= peer.is_server && is_first_release(peer);
   }
   const std::pair before(is_hidden(), shows_port());
-  is_revealed_ = has_first_server && dkron4.empty();
-  avoids_dkron4_ = !dkron4.empty() && !has_first_node;
+  avoids_dkron4_ = !dkron4.empty();
   serves_agents_ = has_other_agent && !knows_dkron4;
   if (before != std::pair(is_hidden(), shows_port())) services_.refresh_tags();
   if (!dkron4.empty() && !has_cluster() && !services_.joins_only) stop_if_misplaced(dkron4);

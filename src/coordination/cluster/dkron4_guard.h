@@ -4,8 +4,7 @@
 // from the start (see server_tags.h):
 //  * A server omits its port, which only Dkron 4 reads. It shows the port while the pool has other
 //    programs' agents, which need it to deliver results, and knows no Dkron 4 server.
-//  * A server is hidden while it has no cluster, or while a Dkron 4 server is alive, unless a node
-//    of release 0.1.0 must see it.
+//  * A server is hidden while it has no cluster, or while a Dkron 4 server is alive.
 // A server without a cluster that meets a Dkron 4 server and none of our clusters must stop. Main
 // loop's thread.
 #pragma once
@@ -36,7 +35,7 @@ class Dkron4Guard {
   explicit Dkron4Guard(Services services);
 
   void on_peer_change();
-  bool is_hidden() const { return has_cluster() ? avoids_dkron4_ : !is_revealed_; }
+  bool is_hidden() const { return !has_cluster() || avoids_dkron4_; }
   bool shows_port() const { return has_cluster() && serves_agents_; }
 
  private:
@@ -45,7 +44,6 @@ class Dkron4Guard {
   void stop_if_misplaced(const std::string& name);
 
   Services services_;
-  bool is_revealed_ = false;
   bool avoids_dkron4_ = false;
   bool serves_agents_ = false;
   bool is_deciding_ = false;

@@ -30,7 +30,7 @@ class Dkron4GuardTest : public testing::Test {
 };
 
 TEST_F(Dkron4GuardTest, a_server_is_hidden_until_it_has_a_cluster) {
-  see({with_version(server("s2"))});
+  see({server("s2")});
   EXPECT_TRUE(guard_.is_hidden());
   raft_.own.cluster_id = 7;
   EXPECT_FALSE(guard_.is_hidden());
@@ -64,12 +64,6 @@ TEST_F(Dkron4GuardTest, our_nodes_recognize_a_hidden_server) {
   EXPECT_EQ(peers_.find("s2")->tags, reveal_server(tags));
 }
 
-TEST_F(Dkron4GuardTest, a_server_shows_itself_to_the_first_release) {
-  see({server("s2")});
-  EXPECT_FALSE(guard_.is_hidden());
-  EXPECT_EQ(refreshes_, 1);
-}
-
 TEST_F(Dkron4GuardTest, a_server_that_meets_dkron4_stays_hidden_and_stops_once) {
   see({server("s2"), dkron4_});
   see({server("s3")});
@@ -79,7 +73,7 @@ TEST_F(Dkron4GuardTest, a_server_that_meets_dkron4_stays_hidden_and_stops_once) 
 }
 
 TEST_F(Dkron4GuardTest, a_server_that_also_meets_one_of_our_clusters_waits_to_be_added) {
-  see({dkron4_, with_version(server("s2", "7"))});
+  see({dkron4_, server("s2", "7")});
   EXPECT_EQ(stops_, 0);
 }
 

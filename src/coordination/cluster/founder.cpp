@@ -98,10 +98,7 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
 
 rpc::Founding Founder::make_proposal(const std::vector<std::string>& founders) {
   rpc::Founding proposal{services_.own_name, founders};
-  const auto is_old = [this](const std::string& name) {
-    return is_first_release(*services_.peers.find(name));
-  };
-  if (services_.expect == 1 || std::ranges::any_of(founders, is_old)) return proposal;
+  if (services_.expect == 1) return proposal;
   while (proposal.cluster_id == 0) proposal.cluster_id = services_.random.next();
   for (const std::string& name : founders) {
     const Peer& peer = *services_.peers.find(name);

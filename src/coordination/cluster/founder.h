@@ -13,9 +13,8 @@
 // A proposal names the data directory of each voter. A voter that has lost its data may have voted,
 // so it rejects the proposal and is replaced by the leader (group_keeper.h).
 //
-// The candidate bootstraps alone, and then adds the others, if it expects only itself or if one of
-// them runs release 0.1.0. No server bootstraps while a server of the region belongs to a cluster.
-// Main loop's thread.
+// The candidate bootstraps alone, and then adds the others, if it expects only itself. No server
+// bootstraps while a server of the region belongs to a cluster. Main loop's thread.
 #pragma once
 
 #include <cstdint>

@@ -41,7 +41,7 @@ std::vector<raft::InitialVoter> voters_named(const std::vector<std::string>& nam
 class FounderTest : public testing::Test {
  protected:
   void see(Candidate& candidate, const std::vector<std::string>& names) {
-    for (const std::string& name : names) candidate.peers.apply(with_version(server(name, {}, 3)));
+    for (const std::string& name : names) candidate.peers.apply(server(name, {}, 3));
     candidate.founder.look();
   }
   ManualClock clock_;
@@ -66,16 +66,6 @@ TEST_F(FounderTest, the_candidate_stores_all_voters_after_another_server_has) {
   EXPECT_EQ(a_.raft.own.cluster_id, a_.client.last_adoption.cluster_id);
   EXPECT_EQ(a_.raft.own.initial_voters, voters_named({"a", "b", "c"}));
   EXPECT_EQ(a_.raft.founded, 0);
-}
-
-TEST_F(FounderTest, the_candidate_bootstraps_alone_if_a_server_runs_the_first_release) {
-  a_.founder.start();
-  a_.peers.apply(server("c", {}, 3));
-  see(a_, {"a", "b"});
-  ASSERT_EQ(a_.client.promises.size(), 2U);
-  for (const auto& [address, done] : a_.client.promises) done({});
-  EXPECT_EQ(a_.raft.founded, 1);
-  EXPECT_TRUE(a_.client.adoptions.empty());
 }
 
 TEST_F(FounderTest, a_voter_that_lost_its_data_rejects_the_initial_configuration) {
@@ -110,7 +100,7 @@ TEST_F(FounderTest, a_restarted_candidate_cannot_leave_out_a_server_while_the_pr
 TEST_F(FounderTest, a_single_server_bootstraps_only_after_it_has_tried_to_join) {
   Candidate single(clock_, loop_, "a", 1);
   single.has_joined = false;
-  single.peers.apply(with_version(server("a", {}, 1)));
+  single.peers.apply(server("a", {}, 1));
   single.peers.apply(server("b", {}, 3));
   single.founder.start();
   loop_.pass(Founder::kJoinTimeout - seconds(1));

@@ -89,7 +89,8 @@ bool supports(const Peer& peer, const needs::Needs& needs, const ExecutorNeed& e
 }
 
 bool is_older(const Peer& peer) {
-  return peer.has_journal() ? peer.max_version < state::kMaxClusterVersion : !peer.is_server;
+  if (!peer.has_journal()) return !peer.is_server;
+  return !peer.program().is_outdated() && peer.max_version < state::kMaxClusterVersion;
 }
 
 bool is_listed(const std::string& list, std::string_view name) {
@@ -111,15 +112,15 @@ std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
   if (!peer.allows(executor.name))
     return "does not allow the executor " + quoted + " (executors-allow)";
   if (executor.is_plugin && !peer.may_have(executor)) {
-    const bool is_built_in = executor.since > state::kFirstClusterVersion;
-    return (is_built_in ? "is not set up for the executor " : "has no executor plugin ") + quoted;
+    return (executor.is_built_in ? "is not set up for the executor " : "has no executor plugin ") +
+           quoted;
   }
   if (!peer.is_alive()) return "is not alive";
   if (peer.is_draining) return "is shutting down";
   if (is_drained) return "is drained";
   if (peer.rpc_address.empty()) return "has no RPC address";
   if (std::string why = needs::why_unfit(needs, peer.program()); !why.empty()) return why;
-  return peer.has_journal() ? "needs a newer dkron for this job" : "belongs to a Dkron 4 cluster";
+  return "belongs to a Dkron 4 cluster";
 }
 
 // "a, b and 3 more: each REASON; c REASON"
@@ -158,8 +159,7 @@ bool Peer::allows(std::string_view executor) const {
 }
 
 bool Peer::may_have(const ExecutorNeed& executor) const {
-  if (!has_journal()) return true;
-  if (!executor.is_plugin) return max_version >= executor.since;
+  if (!has_journal() || !executor.is_plugin) return true;
   const std::string plugins = tag_of(tags, kPluginsTag);
   return plugins == "*" || is_listed(plugins, executor.name);
 }
@@ -192,12 +192,6 @@ bool PeerTable::has_limited_node(const model::StringMap& tags) const {
     const Peer& peer = entry.second;
     return peer.max_running_jobs != 0 && peer.is_alive() && matches(peer, read_wish(tags));
   });
-}
-
-needs::Program Peer::program() const {
-  if (max_version >= state::kMaxClusterVersion || !has_journal())
-    return {!has_journal(), max_version};
-  return {false, max_version, needs::version_of_release(tag_of(tags, "version"))};
 }
 
 std::map<needs::Program, std::string> PeerTable::find_older_nodes(

@@ -68,8 +68,8 @@ std::string tag_of(const gossip::Tags& tags, std::string_view key);
 
 struct ExecutorNeed {
   std::string_view name{};
-  state::ClusterVersion since = state::kFirstClusterVersion;  // Of a built-in executor.
-  bool is_plugin = false;
+  bool is_built_in = false;
+  bool is_plugin = false;  // Or a built-in one that nodes report like a plugin.
 };
 
 struct Peer {
@@ -104,7 +104,7 @@ struct Peer {
   // A Dkron 4 node does not report its plugins, so it may have any executor.
   bool may_have(const ExecutorNeed& executor) const;
   bool has_journal() const { return journal != 0; }
-  needs::Program program() const;
+  needs::Program program() const { return {!has_journal(), max_version}; }
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
 
@@ -202,7 +202,7 @@ class PeerTable {
   bool has_plugin(const model::StringMap& tags, std::string_view name) const;
   // Whether a live member with these tags has max-running-jobs. Main loop's thread.
   bool has_limited_node(const model::StringMap& tags) const;
-  // One live node with these tags for each program that is older than this one.
+  // One live node with these tags for each supported program that is older than this one.
   std::map<needs::Program, std::string> find_older_nodes(const model::StringMap& tags) const;
 
  private:

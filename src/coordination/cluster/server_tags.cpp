@@ -75,8 +75,4 @@ gossip::Tags reveal_server(gossip::Tags tags) {
   return tags;
 }
 
-bool is_first_release(const Peer& peer) {
-  return peer.has_journal() && !peer.tags.contains(std::string(kMaxVersionTag));
-}
-
 }  // namespace dkron::cluster

@@ -32,8 +32,4 @@ bool has_renamed_tag(const gossip::Tags& user_tags);
 // unprefixed name, which programs and jobs know from release 0.1.0, unless the user has that name.
 gossip::Tags reveal_server(gossip::Tags tags);
 
-// Whether the node runs release 0.1.0, which does not recognize a hidden server, and bootstraps
-// with a single voter.
-bool is_first_release(const Peer& peer);
-
 }  // namespace dkron::cluster

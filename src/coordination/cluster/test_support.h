@@ -28,7 +28,8 @@ inline gossip::Member member(const std::string& name, gossip::Tags more = {}) {
   gossip::Tags tags = {{"role", "dkron"},
                        {"region", "global"},
                        {"rpc_addr", name + ":6868"},
-                       {std::string(kLedgerTag), "4711"}};
+                       {std::string(kLedgerTag), "4711"},
+                       {std::string(kMaxVersionTag), std::to_string(state::kMaxClusterVersion)}};
   more.merge(tags);  // Keeps the values that `more` has.
   member.meta = gossip::encode_tags(more);
   return member;
@@ -47,14 +48,6 @@ inline gossip::Member server(const std::string& name, const std::string& cluster
   if (!cluster_id.empty()) tags[std::string(kClusterIdTag)] = cluster_id;
   if (expect != 0) tags["expect"] = std::to_string(expect);
   return member(name, tags);
-}
-
-// Without this tag, a member is one of release 0.1.0.
-inline gossip::Member with_version(gossip::Member member) {
-  gossip::Tags tags = member.tags();
-  tags[std::string(kMaxVersionTag)] = std::to_string(state::kMaxClusterVersion);
-  member.meta = gossip::encode_tags(tags);
-  return member;
 }
 
 inline gossip::Member failed(gossip::Member member) {

@@ -40,14 +40,14 @@ std::vector<model::NodeVersion> VersionGate::deciding_servers() const {
 }
 
 Result<void> VersionGate::check(const state::Requirement& requirement) const {
-  if (requirement.version <= committed()) return {};
+  if (requirement.is_met_at(committed())) return {};
   return check_cluster_version(requirement,
                                {.committed = committed(), .nodes = deciding_servers()});
 }
 
 Result<void> check_cluster_version(const state::Requirement& requirement,
                                    const model::ClusterVersions& versions) {
-  if (requirement.version <= versions.committed) return {};
+  if (requirement.is_met_at(versions.committed)) return {};
   std::string too_old;
   std::string unreachable;
   for (const model::NodeVersion& server : versions.nodes) {

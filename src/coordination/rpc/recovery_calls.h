@@ -15,7 +15,7 @@ namespace dkron::rpc {
 // The last entry of a log. A new leader may replace it with another one at the same index.
 struct LogEnd {
   std::uint64_t index = 0;
-  std::uint64_t term = 0;  // 0: unknown, because release 1.0.0 does not send it.
+  std::uint64_t term = 0;  // 0: unknown, as in a recovery that release 1.0.0 has stored.
 
   bool is_of(const Standing& server) const {
     return index == server.last_index && (term == 0 || term == server.log_term);
@@ -47,10 +47,7 @@ struct RecoveryOrder {
 // The stored rows of the objects that users manage (state/subject.h).
 struct ObjectPage {
   std::map<std::string, std::string> rows{};
-  std::string next{};          // The key to continue from; empty after the last page.
-  bool has_only_jobs = false;  // The server runs release 1.0.0.
-  // The server lists holds, drains and pauses too. Release 1.1.0 does not.
-  bool has_restrictions = false;
+  std::string next{};  // The key to continue from; empty after the last page.
 };
 
 using OnStandings = std::function<void(std::vector<Standing>)>;

@@ -54,15 +54,12 @@ TEST_F(RegistryRules, CountNeitherARepeatedNorARefusedJoin) {
 TEST_F(RegistryRules, KeepAWitnessFromBecomingAServer) {
   claimed().set_is_server(true);
   claimed().set_is_witness(true);
-  EXPECT_EQ(requirement_of(make_write(Kind::RegisterNode, join_)).version, kWitnessVersion);
   EXPECT_THAT(join("one", "key1"), HasSubstr("for the role agent"));
   token_.mutable_grant()->set_is_server(true);
   ASSERT_EQ(bench_.apply(Kind::CreateJoinToken, token_).message, "");
   EXPECT_EQ(join("one", "key1"), "");
   claimed().set_is_witness(false);
   EXPECT_THAT(join("one", "key1"), HasSubstr("already taken"));
-  token_.mutable_grant()->set_is_witness(true);
-  EXPECT_EQ(requirement_of(make_write(Kind::CreateJoinToken, token_)).version, kWitnessVersion);
 }
 
 TEST_F(RegistryRules, BindTheTagsOfTheToken) {

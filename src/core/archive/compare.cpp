@@ -50,16 +50,14 @@ bool keep_pool_pause(const Row& current, Row* restored) {
   return true;
 }
 
-// Calls `visit(state)` for each job, and returns the archive's cluster version.
+// Calls `visit(state)` for each job.
 template <class Visit>
-Result<state::ClusterVersion> visit_job_states(const Path& file, KeyFilter only, Visit visit) {
+Result<void> visit_job_states(const Path& file, KeyFilter only, Visit visit) {
   DK_ASSIGN(const auto reader, Reader::open(file));
-  store::ClusterState cluster;
   store::JobState job;
   for (Row row;;) {
     DK_ASSIGN(const bool has_row, reader->next(&row));
-    if (!has_row || row.key >= store::keys::end_of("s/")) return state::cluster_version_of(cluster);
-    if (row.key == store::keys::kCluster) cluster.ParseFromString(row.value);
+    if (!has_row || row.key >= store::keys::end_of("s/")) return {};
     if (row.key.starts_with("s/") && job.ParseFromString(row.value) &&
         (only == nullptr || only->contains(store::keys::definition(job.name()))))
       visit(job);
@@ -72,9 +70,9 @@ Result<void> compare_holds(const Path& before, const Path& after, KeyFilter only
     return state::find_object_kind(state::kHoldObjects)->content(state::to_row_bytes(job.hold()));
   };
   std::map<std::string, std::string> current;
-  DK_ASSIGN(const auto version, visit_job_states(before, only, [&](const store::JobState& job) {
-              if (job.has_hold()) current[job.name()] = content_of(job);
-            }));
+  DK_TRY(visit_job_states(before, only, [&](const store::JobState& job) {
+    if (job.has_hold()) current[job.name()] = content_of(job);
+  }));
   DK_TRY(visit_job_states(after, only, [&](const store::JobState& job) {
     const auto held = current.extract(job.name());
     if (held.empty() && !job.has_hold()) return;
@@ -83,10 +81,8 @@ Result<void> compare_holds(const Path& before, const Path& after, KeyFilter only
       add_name(job.name(), &holds.added);
     } else if (job.has_hold() && held.mapped() == content_of(job)) {
       ++holds.same;
-    } else if (version >= state::kKeptHoldsVersion) {
-      add_name(job.name(), &holds.kept);
     } else {
-      add_name(job.name(), job.has_hold() ? &holds.changed : &holds.removed);
+      add_name(job.name(), &holds.kept);
     }
   }));
   for (const auto& [name, hold] : current)

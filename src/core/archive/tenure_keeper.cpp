@@ -13,7 +13,6 @@ void TenureKeeper::start() {
   stop();
   term_.begin();
   id_ = services_.random.below(UINT64_MAX) + 1;
-  started_at_ = services_.clock.steady();
   tick();
 }
 
@@ -22,21 +21,17 @@ void TenureKeeper::stop() {
   id_ = 0;
   is_recording_ = false;
   recorded_generation_.reset();
-  reported_.reset();
 }
 
 void TenureKeeper::tick() {
   DK_ASSERT(id_ != 0);
   term_.after(kTick, [this] { tick(); });
-  if (services_.cluster_version() < state::kBackupRecordsVersion) {
-    if (services_.clock.steady() - started_at_ >= kVersionWait) report(0);
-  } else if (!is_recording_ && recorded_generation_ != services_.describe().key_generation()) {
+  if (!is_recording_ && recorded_generation_ != services_.describe().key_generation())
     commit_entry([] {});
-  }
 }
 
 void TenureKeeper::commit_entry(Task done) {
-  if (id_ == 0 || services_.cluster_version() < state::kBackupRecordsVersion) return done();
+  if (id_ == 0) return done();
   store::RecordTenureCommand command = services_.describe();
   command.mutable_tenure()->set_id(id_);
   command.mutable_tenure()->set_began_at_ns(services_.clock.wall().unix_nanos());
@@ -45,18 +40,14 @@ void TenureKeeper::commit_entry(Task done) {
       term_.guard([this, generation = command.key_generation()](bool is_committed) {
         is_recording_ = false;
         if (!is_committed) return;
-        recorded_generation_ = generation;
-        report(id_);
+        const bool was_recorded = std::exchange(recorded_generation_, generation).has_value();
+        if (!was_recorded) services_.on_tenure(id_);
       });
   services_.propose(state::make_command(state::Kind::RecordTenure, command),
                     [on_outcome, done = std::move(done)](const auto& outcomes) {
                       on_outcome(outcomes.has_value());
                       done();
                     });
-}
-
-void TenureKeeper::report(std::uint64_t tenure) {
-  if (std::exchange(reported_, tenure) != tenure) services_.on_tenure(tenure);
 }
 
 }  // namespace dkron::archive

@@ -10,7 +10,6 @@
 
 #include "backup.pb.h"
 #include "core/runner/engine/term.h"
-#include "core/state/features.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "lib/base/task_loop.h"
@@ -21,18 +20,15 @@ namespace dkron::archive {
 class TenureKeeper {
  public:
   static constexpr Duration kTick = milliseconds(250);
-  // A new or upgraded cluster raises its version within this time.
-  static constexpr Duration kVersionWait = seconds(5);
 
   struct Services {
     TaskLoop& loop;
     const Clock& clock;
     Random& random;
-    std::function<state::ClusterVersion()> cluster_version;
     // Returns the command without the tenure's ID and time.
     std::function<store::RecordTenureCommand()> describe;
     std::function<void(raft::Command, raft::ProposeCallback)> propose;
-    // The state has recorded the tenure. It is 0 for as long as the cluster version is too low.
+    // The state has recorded the tenure.
     std::function<void(std::uint64_t tenure)> on_tenure;
   };
   explicit TenureKeeper(Services services);
@@ -46,15 +42,12 @@ class TenureKeeper {
 
  private:
   void tick();
-  void report(std::uint64_t tenure);
 
   Services services_;
   runner::Term term_{services_.loop};
   std::uint64_t id_ = 0;  // 0 unless this server leads.
-  Duration started_at_{0};
   bool is_recording_ = false;
   std::optional<std::uint64_t> recorded_generation_;
-  std::optional<std::uint64_t> reported_;
 };
 
 }  // namespace dkron::archive

@@ -17,27 +17,22 @@ using enum Strength;
 using executor::Config;
 using executor::find_value;
 
-constexpr state::ClusterVersion kEnvListVersion = 8;
-// Values, the run ID and the headers that identify a run.
-constexpr state::ClusterVersion kRunContextVersion = 9;
-
 struct Variable {
   std::string_view name;
-  state::ClusterVersion since = state::kFirstClusterVersion;
   bool is_translated = false;  // For the shell executor of Dkron 4.
 };
 
 constexpr auto kVariables = std::to_array<Variable>({
-    {"DKRON_JOB_NAME", 1, true},
-    {"DKRON_NODE_NAME", 1, true},
-    {"DKRON_ATTEMPT", 1, true},
-    {"DKRON_EXECUTION_GROUP", 1, true},
-    {"DKRON_SCHEDULED_AT", 1, true},
-    {"DKRON_PIPELINE_SCHEDULED_AT", kRunContextVersion, true},
+    {"DKRON_JOB_NAME", true},
+    {"DKRON_NODE_NAME", true},
+    {"DKRON_ATTEMPT", true},
+    {"DKRON_EXECUTION_GROUP", true},
+    {"DKRON_SCHEDULED_AT", true},
+    {"DKRON_PIPELINE_SCHEDULED_AT", true},
     {"DKRON_EXECUTION_ID"},
     {"DKRON_FENCE"},
-    {"DKRON_RUN_ID", kRunContextVersion},
-    {"DKRON_OUTPUT", kRunContextVersion},
+    {"DKRON_RUN_ID"},
+    {"DKRON_OUTPUT"},
 });
 
 bool has_environment(const model::Job& job) {
@@ -82,8 +77,8 @@ void add_variable_needs(const model::Job& job, const Config& config, const RunTr
     auto use = find_use(config, variable.name);
     if (!use) continue;
     if (variable.name == "DKRON_OUTPUT" && has_children) use = Required;
-    needs->push_back({"the variable " + std::string(variable.name), *use, variable.since,
-                      variable.is_translated && job.executor == "shell", true});
+    needs->push_back({"the variable " + std::string(variable.name), *use,
+                      variable.is_translated && job.executor == "shell"});
   }
 }
 
@@ -98,19 +93,27 @@ void add_needs_of_kind(const model::Job& job, const Config& config, const RunTra
                                  go::parse_bool(config.at("runHeaders")).value_or(true));
   // The other executors pass on neither values nor the time, on any node.
   if (!has_headers && !has_environment(job)) return;
-  if (run.has_values)
-    needs->push_back({"passing values between jobs", Required, kRunContextVersion});
+  if (run.has_values) needs->push_back({"passing values between jobs"});
   if (run.time == RunTraits::Time::Current || job.executor == "shell") return;
-  needs->push_back({"passing the scheduled time",
-                    run.time == RunTraits::Time::Past ? Required : Preferred,
-                    has_headers ? kRunContextVersion : state::kFirstClusterVersion, false, true});
+  needs->push_back(
+      {"passing the scheduled time", run.time == RunTraits::Time::Past ? Required : Preferred});
+}
+
+// Dkron 4 would ignore these settings, and send the request without their headers.
+void add_header_needs(const model::Job& job, const Config& config, Needs* needs) {
+  if (go::parse_bool(find_value(config, "runHeaders")).value_or(false)) {
+    needs->push_back({"the http setting \"runHeaders\""});
+  } else if (!find_value(config, "signingSecret").empty() ||
+             job.secrets.config.contains("signingSecret")) {
+    needs->push_back({"the http setting \"signingSecret\""});
+  }
 }
 
 // The leader alone carries out all other options.
 void add_option_needs(const model::Job& job, Needs* needs) {
   for (const state::JobField& field : state::added_job_fields()) {
     if (field.is_read_by_nodes && field.is_set(job))
-      needs->push_back({state::requirement_of_field(field).feature, Required, field.since});
+      needs->push_back({state::requirement_of_field(field).feature, Required, false, field.since});
   }
   // Both have to stop a run.
   if (job.concurrency == "replace") needs->push_back({"concurrency replace", Preferred});
@@ -122,12 +125,6 @@ void add_option_needs(const model::Job& job, Needs* needs) {
 }
 
 }  // namespace
-
-// No need tells later releases apart.
-state::ClusterVersion version_of_release(std::string_view release) {
-  if (release.empty() || release.starts_with("0.")) return state::kFirstClusterVersion;
-  return release.starts_with("1.0.") ? kEnvListVersion : kRunContextVersion;
-}
 
 RunTraits traits_of(const store::OpenGroup& run) {
   RunTraits traits{
@@ -158,10 +155,7 @@ Needs of_run(const model::Job& job, const RunTraits& run) {
   static const Config kNoSettings;
   const Config& config = job.executor_config ? *job.executor_config : kNoSettings;
   Needs needs = find_untranslatable(job.executor, config);
-  if (auto http = state::requirement_of_http(job); !http.feature.empty())
-    needs.push_back({std::move(http.feature), Required, http.version});
-  if (job.executor == "shell" && find_value(config, "env").starts_with('['))
-    needs.push_back({"env as a JSON list", Required, kEnvListVersion, true, true});
+  if (job.executor == "http") add_header_needs(job, config, &needs);
   if (has_environment(job)) add_variable_needs(job, config, run, &needs);
   add_needs_of_kind(job, config, run, &needs);
   add_option_needs(job, &needs);
@@ -169,7 +163,7 @@ Needs of_run(const model::Job& job, const RunTraits& run) {
 }
 
 bool are_met(const Needs& needs, Strength strength, Program program) {
-  return std::ranges::all_of(needs, [=](const Need& need) {
+  return !program.is_outdated() && std::ranges::all_of(needs, [=](const Need& need) {
     return need.strength != strength || need.is_met_by(program);
   });
 }
@@ -184,6 +178,8 @@ std::string list_unmet(const Needs& needs, Strength strength, Program program) {
 }
 
 std::string why_unfit(const Needs& needs, Program program) {
+  if (program.is_outdated())
+    return "supports only cluster version " + std::to_string(program.version);
   const std::string unmet = list_unmet(needs, Required, program);
   if (unmet.empty()) return {};
   return (program.is_dkron4 ? "is a Dkron 4 agent, which does not support "
@@ -192,10 +188,9 @@ std::string why_unfit(const Needs& needs, Program program) {
 }
 
 state::ClusterVersion required_version(const Needs& needs) {
-  state::ClusterVersion version = state::kFirstClusterVersion;
+  state::ClusterVersion version = 0;
   for (const Need& need : needs) {
-    if (need.strength == Required && !need.ignores_version_limit)
-      version = std::max(version, need.since);
+    if (need.strength == Required) version = std::max(version, need.since);
   }
   return version;
 }

@@ -1,4 +1,4 @@
-// What a run needs of its node, for clusters with Dkron 4 agents or nodes of earlier releases.
+// What a run needs of its node, for clusters with Dkron 4 agents or nodes of the previous release.
 //
 // One list follows from the run's kind, its job's options and the values of its executor settings.
 // It chooses the nodes, is checked again at the dispatch, and words the warnings, explanations and
@@ -22,9 +22,10 @@ namespace dkron::needs {
 // The program that a node runs.
 struct Program {
   bool is_dkron4 = false;
-  state::ClusterVersion version = state::kFirstClusterVersion;  // The highest that it supports.
-  // That of its release, if max-cluster-version has lowered `version`.
-  state::ClusterVersion release_version = state::kFirstClusterVersion;
+  state::ClusterVersion version = state::kMaxClusterVersion;  // The highest that it supports.
+
+  // A node of ours below the version floor. It is fit for no run.
+  bool is_outdated() const { return !is_dkron4 && version < state::kOldestLiveVersion; }
   auto operator<=>(const Program&) const = default;
 };
 
@@ -36,13 +37,11 @@ enum class Strength : std::uint8_t {
 struct Need {
   std::string what;  // A noun phrase. It never contains the value of a setting.
   Strength strength = Strength::Required;
-  state::ClusterVersion since = state::kFirstClusterVersion;
   bool is_met_by_dkron4 = false;
-  bool ignores_version_limit = false;  // A release provides it whatever its max-cluster-version.
+  state::ClusterVersion since = state::kOldestLiveVersion;
 
   bool is_met_by(Program program) const {
-    if (program.is_dkron4) return is_met_by_dkron4;
-    return program.version >= since || (ignores_version_limit && program.release_version >= since);
+    return program.is_dkron4 ? is_met_by_dkron4 : program.version >= since;
   }
   auto operator<=>(const Need&) const = default;
 };
@@ -61,20 +60,17 @@ struct RunTraits {
   bool has_children = false;
 };
 
-// For Program::release_version, from a text such as "1.1.0". Empty stands for the first release.
-state::ClusterVersion version_of_release(std::string_view release);
-
 RunTraits traits_of(const store::OpenGroup& run);
 RunTraits traits_of(const state::AttemptOpened& attempt);
 
 Needs of_run(const model::Job& job, const RunTraits& run = {});
 
 bool are_met(const Needs& needs, Strength strength, Program program);
-// Separated by commas; empty if are_met().
+// Separated by commas.
 std::string list_unmet(const Needs& needs, Strength strength, Program program);
 // Why the run cannot go to such a node, as the rest of a sentence about it. Empty if it can.
 std::string why_unfit(const Needs& needs, Program program);
-// The lowest version with which a dkron node meets the required needs.
+// The lowest version with which a dkron node meets the required needs; 0 if there are none.
 state::ClusterVersion required_version(const Needs& needs);
 
 }  // namespace dkron::needs

@@ -14,7 +14,6 @@ namespace {
 
 using Settings = model::StringMap;
 constexpr Program kDkron4Agent{true};
-constexpr Program kRelease100{false, 8};
 
 model::Job job_with(const std::string& executor, Settings config = {}) {
   model::Job job;
@@ -84,11 +83,13 @@ TEST(Needs, follow_from_the_values_of_settings) {
     EXPECT_EQ(unmet(job_with(executor, config)), expected) << executor;
 }
 
-TEST(Needs, of_a_release_are_met_by_a_node_that_holds_an_earlier_cluster_version) {
+TEST(Needs, are_met_by_the_previous_release_and_by_no_earlier_one) {
   const Needs run_id = of_run(job_with("shell", {{"command", "x $DKRON_RUN_ID"}}));
-  EXPECT_EQ(why_unfit(run_id, {false, 7, version_of_release("1.1.0")}), "");
-  EXPECT_NE(why_unfit(run_id, {false, 8, version_of_release("1.0.0")}), "");
-  EXPECT_EQ(required_version(run_id), state::kFirstClusterVersion);
+  EXPECT_EQ(why_unfit(run_id, {false, state::kOldestLiveVersion}), "");
+  EXPECT_LE(required_version(run_id), state::kOldestLiveVersion);
+  const Program outdated{false, state::kOldestLiveVersion - 1};
+  EXPECT_NE(why_unfit({}, outdated), "");
+  EXPECT_FALSE(are_met({}, Strength::Required, outdated));
 }
 
 TEST(Needs, follow_from_the_kind_of_run) {
@@ -96,20 +97,17 @@ TEST(Needs, follow_from_the_kind_of_run) {
   EXPECT_EQ(unmet(job_with("http")), "|");
   EXPECT_EQ(unmet(job_with("http"), {Late}), "|passing the scheduled time");
   EXPECT_EQ(unmet(job_with("http"), {Past}), "passing the scheduled time|");
-  EXPECT_EQ(unmet(job_with("http"), {Past}, kRelease100), "passing the scheduled time|");
   EXPECT_EQ(unmet(job_with("http", {{"runHeaders", "false"}}), {Past}), "|");
   EXPECT_EQ(unmet(job_with("shell"), {Past}), "|");
   EXPECT_EQ(unmet(job_with("shell"), {.has_inputs = true}), "inputs|");
-  EXPECT_EQ(unmet(job_with("shell"), {.has_inputs = true}, kRelease100), "|");
-  EXPECT_EQ(unmet(job_with("shell"), {.has_values = true}, kRelease100),
-            "passing values between jobs|");
+  EXPECT_EQ(unmet(job_with("shell"), {.has_values = true}), "passing values between jobs|");
   EXPECT_EQ(unmet(job_with("nats"), {.time = Past, .has_values = true}), "|");
 }
 
 TEST(Needs, include_only_the_job_fields_that_concern_the_node) {
   model::Job job = job_with("shell");
   job.pool = "p";
-  EXPECT_EQ(required_version(of_run(job)), 1U);
+  EXPECT_EQ(required_version(of_run(job)), 0U);
   job.secrets.env["A"] = "a";
   job.inputs["MODE"].default_value = "fast";
   job.max_run_time = seconds(1);

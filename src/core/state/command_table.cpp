@@ -3,14 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "backfill.pb.h"
 #include "core/state/outbox/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
-#include "domain/auth/policy.h"
-#include "security.pb.h"
-#include "trust.pb.h"
 
 namespace dkron::state {
 
@@ -72,39 +68,6 @@ Requirement requirement_of(Kind kind) {
   const CommandInfo* info = find_command(kind);
   if (info == nullptr || info->since == kFirstClusterVersion) return {};
   return {info->since, "the " + std::string(info->name) + " command"};
-}
-
-Requirement requirement_of(const Write& write) {
-  store::SetCalendarCommand command;
-  if (write.kind == Kind::SetCalendar && command.ParseFromString(write.payload) &&
-      (command.calendar().has_recurrence() || command.calendar().revision() != 0))
-    return {4, "a calendar with events that recur indefinitely"};
-  if (store::SetPolicyCommand set;
-      write.kind == Kind::SetPolicy && set.ParseFromString(write.payload)) {
-    const auto policy = auth::parse_policy(set.policy().rules());
-    if (policy && !policy->word_of_version_9.empty())
-      return {9, "a policy with \"" + policy->word_of_version_9 + "\""};
-  }
-  // An earlier release would take a witness for a server, and give it the keys.
-  if (store::JoinToken token; write.kind == Kind::CreateJoinToken &&
-                              token.ParseFromString(write.payload) && token.grant().is_witness())
-    return {kWitnessVersion, "a witness"};
-  if (store::RegisterNodeCommand join; write.kind == Kind::RegisterNode &&
-                                       join.ParseFromString(write.payload) &&
-                                       join.node().identity().is_witness())
-    return {kWitnessVersion, "a witness"};
-  if (store::StartBackfillCommand start;
-      write.kind == Kind::StartBackfill && start.ParseFromString(write.payload)) {
-    if (!start.request().from_step().empty())
-      return {kPipelineGraphVersion, "a backfill that starts at a step"};
-    if (start.request().include_dependents() || start.request().include_may_have_run())
-      return {9, "a backfill that includes dependent jobs, or times that may have run"};
-  }
-  if (store::ResumePipelineCommand resume; write.kind == Kind::ResumePipeline &&
-                                           resume.ParseFromString(write.payload) &&
-                                           resume.has_request())
-    return {kPipelineGraphVersion, "resuming from a step, or marking one"};
-  return requirement_of(write.kind);
 }
 
 Requirement requirement_of(const raft::Command& command) {

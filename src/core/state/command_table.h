@@ -55,7 +55,6 @@ Result<raft::Outcome> apply_command(Txn& txn, const raft::CommandView& command);
 Result<raft::Outcome> apply_step(Txn& txn, const raft::CommandView& command);
 
 Requirement requirement_of(Kind kind);
-Requirement requirement_of(const Write& write);
 // Of a transaction, the highest requirement of its steps.
 Requirement requirement_of(const raft::Command& command);
 

@@ -6,10 +6,12 @@
 //
 //   1. A command is proposed only from the version listed for it in its subject.cpp.
 //   2. A job field is accepted only from the version listed for it in job_fields.inc.
-//   3. An apply rule that changes branches on the committed version, never on the build.
+//   3. An apply rule that changes is chosen by the committed version, never by the build.
 //
-// docs/internals/formats.md lists what each version adds. From version 11 on, a feature's constant
-// is declared with its rules, because an edit of this file recompiles most of the program.
+// Running code knows only the previous release: a leader commits kOldestLiveVersion before it does
+// anything else. Only the apply rules know earlier versions, because stored logs hold commands.
+//
+// A release adds one constant. docs/internals/formats.md lists what each version adds.
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -30,15 +32,17 @@ namespace dkron::state {
 using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
+// The version floor: the previous release, and its highest version.
+inline constexpr std::string_view kOldestLiveRelease = "1.3.0";
+inline constexpr ClusterVersion kOldestLiveVersion = 11;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 11;
-// A node that supports this version serves the dispatch stream (rpc/dispatcher.h).
-inline constexpr ClusterVersion kDispatchStreamVersion = 8;
+inline constexpr ClusterVersion kMaxClusterVersion = 12;
+
+// The rest are only for reading stored logs.
 // Runs wait for slots, and the pause of a recovery also stops retries and dependent jobs.
 inline constexpr ClusterVersion kSlotsVersion = 9;
 // Holds, deadlines and the order of queued runs apply wherever a run waits (start/policy.cpp).
 inline constexpr ClusterVersion kStartRulesVersion = 10;
-inline constexpr ClusterVersion kWitnessVersion = 10;
 inline constexpr ClusterVersion kPoolPauseVersion = 10;
 // Tenures and drills are recorded, and the continuous backup is append-only.
 inline constexpr ClusterVersion kBackupRecordsVersion = 10;
@@ -65,6 +69,10 @@ struct Requirement {
   ClusterVersion version = kFirstClusterVersion;
   std::string feature{};  // Completes "... requires cluster version N".
 
+  // No leader accepts a request before it has committed the floor.
+  bool is_met_at(ClusterVersion committed) const {
+    return version <= std::max(committed, kOldestLiveVersion);
+  }
   void raise_to(Requirement other) {
     if (other.version > version) *this = std::move(other);
   }
@@ -89,8 +97,6 @@ std::span<const JobField> added_job_fields();
 // What saving the job needs of the cluster.
 Requirement requirement_to_save(const model::Job& job,
                                 std::span<const JobField> fields = added_job_fields());
-// The parts of that which also concern the node of a run (core/needs).
 Requirement requirement_of_field(const JobField& field);
-Requirement requirement_of_http(const model::Job& job);
 
 }  // namespace dkron::state

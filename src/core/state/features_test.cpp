@@ -19,13 +19,13 @@ raft::Command raise_version(ClusterVersion version) {
 
 TEST(ClusterVersion, rises_never_falls_and_survives_a_restart) {
   testing_support::Bench bench;
-  EXPECT_EQ(bench.machine->cluster_version(), 1U);
+  EXPECT_EQ(bench.machine->versions().committed, 1U);
   bench.apply(raise_version(2));
-  EXPECT_EQ(bench.machine->cluster_version(), 2U);
+  EXPECT_EQ(bench.machine->versions().committed, 2U);
   bench.apply(raise_version(1));
   EXPECT_TRUE(bench.changes.empty());
   bench.restart();
-  EXPECT_EQ(bench.machine->cluster_version(), 2U);
+  EXPECT_EQ(bench.machine->versions().committed, 2U);
 }
 
 TEST(ClusterVersion, a_server_stops_at_a_version_that_it_does_not_support) {

@@ -71,8 +71,9 @@ class Machine final : public raft::StateMachine {
   void publish() override;
   std::uint64_t applied_index() const override { return applied_index_; }
   std::uint64_t history() const override { return history_; }
-  std::uint64_t cluster_version() const override { return cluster_version_; }
-  std::uint64_t max_cluster_version() const override { return kMaxClusterVersion; }
+  raft::Versions versions() const override {
+    return {cluster_version_, kOldestLiveVersion, kMaxClusterVersion, kOldestLiveRelease};
+  }
   Result<std::string> take_snapshot() override;
   void snapshot_stored(std::string_view manifest) override;
   Result<void> restore(std::string_view manifest) override;

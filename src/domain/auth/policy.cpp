@@ -125,10 +125,6 @@ class PolicyReader {
     auto read = each_field(value, "a rule", [&](const JsonValue& key, const JsonValue& field) {
       return read_job_field(key, field, &rule);
     });
-    if ((rule.capabilities & bit(Capability::Trigger)) != 0) policy_.word_of_version_9 = "trigger";
-    if (rule.pools) policy_.word_of_version_9 = "pools";
-    if (rule.users) policy_.word_of_version_9 = "users";
-    if (rule.recipients) policy_.word_of_version_9 = "recipients";
     if ((rule.capabilities & bit(Capability::Run)) != 0)
       rule.capabilities |= bit(Capability::Trigger);
     if (rule.has_limits() && (rule.capabilities & bit(Capability::Write)) == 0) {

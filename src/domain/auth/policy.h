@@ -65,8 +65,6 @@ struct Policy {
   std::vector<PathRule> paths{};
   std::optional<std::vector<JobRule>> jobs{};
   std::vector<std::string> warnings{};  // About rules that have no effect.
-  // A word of the policy that servers below cluster version 9 cannot read; empty if there is none.
-  std::string word_of_version_9{};
 };
 using PolicyPtr = std::shared_ptr<const Policy>;
 

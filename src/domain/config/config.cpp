@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "domain/config/address.h"
-#include "domain/config/fallback.h"
 #include "domain/config/file.h"
 #include "domain/config/merge.h"
 #include "domain/config/mistakes.h"
@@ -457,10 +456,6 @@ Result<std::map<std::string, std::string>> load_values(const Sources& sources,
 }
 
 Result<Loaded> load(const Sources& sources) {
-  return load(sources, [](const Config&) { return Result<void>(); });
-}
-
-Result<Loaded> load(const Sources& sources, const ConfigCheck& check) {
   Loaded start;
   start.file = choose_file(sources);
   if (start.file && is_left_out(*start.file)) {
@@ -470,23 +465,12 @@ Result<Loaded> load(const Sources& sources, const ConfigCheck& check) {
   auto file = start.file ? read_config_file(*start.file) : ConfigFile();
   if (!file) return invalid("config: " + file.error().message);
   start.warnings.insert(start.warnings.end(), file->warnings.begin(), file->warnings.end());
-  const auto load_checked = [&](const FileValues& values) -> Result<Loaded> {
-    auto loaded = load_settings(sources, values, start);
-    if (!loaded) return loaded;
-    if (loaded->config.server) {
-      loaded->config.processor_files = read_processor_files(
-          given_file(sources), sources.home, sources.working_directory, &loaded->warnings);
-    }
-    if (auto checked = check(loaded->config); !checked) return fail(checked.error());
-    return loaded;
-  };
-  auto current = load_checked(file->values);
-  if (current) return current;
-  const auto passes = [&](const FileValues& values) {
-    return load_checked(values).transform([](const Loaded&) {});
-  };
-  const auto values = without_new_errors(*file, passes, &start.warnings);
-  return values ? load_checked(*values) : current;
+  auto loaded = load_settings(sources, file->values, start);
+  if (loaded && loaded->config.server) {
+    loaded->config.processor_files = read_processor_files(
+        given_file(sources), sources.home, sources.working_directory, &loaded->warnings);
+  }
+  return loaded;
 }
 
 std::optional<Loaded> load_previous_reading(const Sources& sources) {

@@ -17,7 +17,6 @@
 namespace dkron::executor {
 namespace {
 
-constexpr std::uint64_t kBrokersSince = 6;
 
 Result<Duration> parse_broker_timeout(std::string_view text) {
   const bool is_seconds = go::parse_int(text).has_value();
@@ -91,7 +90,6 @@ std::unexpected<Error> fail_unconfirmed(const Error& error) {
 Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
                                   std::string_view default_timeout, const Planner& planner,
                                   const BlockingLimits& limits) {
-  descriptor.since = kBrokersSince;
   descriptor.settings.push_back(
       {"timeout", "Timeout", Setting::Type::Duration, Setting::Use::Rare,
        "The time limit for connecting, publishing and the confirmation, in seconds or with a unit.",

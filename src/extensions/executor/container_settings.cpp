@@ -19,7 +19,6 @@
 namespace dkron::executor {
 namespace {
 
-constexpr std::uint64_t kContainersSince = 6;
 constexpr Duration kContainerDurationLimit = hours(24 * 365);
 constexpr std::size_t kAttemptIdBytes = 15;
 constexpr std::string_view kSecretNamesPrefix = "DKRON_SECRET_NAMES=";
@@ -33,7 +32,6 @@ std::unexpected<Error> too_many_items(std::string_view key) {
 Descriptor make_container_descriptor(Descriptor descriptor, Descriptor::Check<RunContext> check) {
   using enum Setting::Type;
   using enum Setting::Use;
-  descriptor.since = kContainersSince;
   descriptor.capabilities.passes_environment = true;
   descriptor.settings.insert(
       descriptor.settings.end(),

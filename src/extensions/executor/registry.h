@@ -74,13 +74,11 @@ struct Descriptor {
   // The settings that may come from a secret, each with an example that takes its place in checks.
   // A setting that adopt() needs is not among them, because secrets are never journalled.
   Config secret_examples{};
-  // The cluster version that introduced it. Its runs go only to nodes that support that version.
-  std::uint64_t since = 1;
   bool is_plugin = false;  // Other nodes have it only if they say so.
   // Set for a built-in executor that needs something of its machine. Nodes for which it is true at
   // startup report it like a plugin, and once any node does, runs go only to those.
   std::function<bool()> is_usable_here{};
-  // Rewrites settings into the forms that Dkron 4 and nodes below cluster version 4 understand.
+  // Rewrites settings into the forms that Dkron 4 understands.
   std::function<void(Config*)> simplify = [](Config*) {};
 
   // True if the three checks below take time only in proportion to the size of the settings. They

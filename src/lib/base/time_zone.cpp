@@ -19,7 +19,6 @@ namespace dkron {
 
 struct TimeZone::Rules {
   std::atomic<absl::TimeZone> current{absl::UTCTimeZone()};
-  std::string spelling;  // Does not change.
 };
 
 namespace {
@@ -74,8 +73,6 @@ class ZoneCache {
       std::error_code error;
       zone.directory = std::filesystem::absolute(directory, error);
       zone.name = name;
-      const auto file = find_zone_file(zone.directory, name);
-      zone.rules.spelling = file ? file->spelling : zone.name;
     }
     if (is_new || std::chrono::steady_clock::now() - zone.checked_at >= kRecheckInterval)
       reload(&zone, is_new);
@@ -89,13 +86,13 @@ class ZoneCache {
     zone->checked_at = std::chrono::steady_clock::now();
     const auto file = find_zone_file(zone->directory, zone->name);
     struct stat status {};
-    if (!file || ::stat(file->path.c_str(), &status) != 0) return;
+    if (!file || ::stat(file->c_str(), &status) != 0) return;
     const FileVersion version{static_cast<std::int64_t>(status.st_ino), status.st_size,
                               status.st_mtim.tv_sec, status.st_mtim.tv_nsec};
-    std::vector<FileVersion>& versions = versions_[file->path];
+    std::vector<FileVersion>& versions = versions_[*file];
     if (versions.empty() || versions.back() != version) versions.push_back(version);
     // absl never reads the same name twice, so each version of a file gets one more slash.
-    const std::string name = std::string(versions.size() - 1, '/') + file->path.string();
+    const std::string name = std::string(versions.size() - 1, '/') + file->string();
     absl::TimeZone loaded;
     if (!absl::LoadTimeZone(name, &loaded)) return;
     zone->is_loaded = true;
@@ -149,7 +146,7 @@ int days_in_month(std::int64_t year, int month) {
 }
 
 TimeZone::TimeZone() : name_("UTC") {
-  static const Rules* const utc = new Rules{absl::UTCTimeZone(), "UTC"};
+  static const Rules* const utc = new Rules{absl::UTCTimeZone()};
   rules_ = utc;
 }
 
@@ -172,10 +169,6 @@ TimeZone TimeZone::fixed(Duration offset) {
 
 std::uint64_t TimeZone::refresh() {
   return ZoneCache::instance().refresh();
-}
-
-bool TimeZone::is_spelled_exactly() const {
-  return name_ == "Local" || name_ == rules_->spelling;
 }
 
 Result<TimeZone> TimeZone::load(std::string_view name) {

@@ -46,8 +46,6 @@ class TimeZone {
   static std::uint64_t refresh();
 
   const std::string& name() const { return name_; }
-  // Whether name() has the case that the time zone database uses.
-  bool is_spelled_exactly() const;
 
   struct Local {
     Civil civil;

@@ -174,10 +174,9 @@ std::optional<Path> find_entry_in_any_case(const Path& directory, const std::str
   return std::nullopt;
 }
 
-std::optional<ZoneFile> find_in_any_case(const Path& directory, std::string_view name) {
+std::optional<Path> find_in_any_case(const Path& directory, std::string_view name) {
   std::error_code error;
-  if (std::filesystem::is_regular_file(directory / name, error))
-    return ZoneFile{directory / name, std::string(name)};
+  if (std::filesystem::is_regular_file(directory / name, error)) return directory / name;
   Path found;
   for (const Path& part : Path(name)) {
     const auto entry = find_entry_in_any_case(directory / found, part.string());
@@ -185,19 +184,16 @@ std::optional<ZoneFile> find_in_any_case(const Path& directory, std::string_view
     found /= *entry;
   }
   if (!std::filesystem::is_regular_file(directory / found, error)) return std::nullopt;
-  return ZoneFile{directory / found, found.string()};
+  return directory / found;
 }
 
 }  // namespace
 
-std::optional<ZoneFile> find_zone_file(const Path& directory, std::string_view name) {
+std::optional<Path> find_zone_file(const Path& directory, std::string_view name) {
   if (auto file = find_in_any_case(directory, name)) return file;
   const std::string wanted = ascii_lower(name);
   for (const auto& [legacy, current] : kLegacyZones) {
-    if (ascii_lower(legacy) != wanted) continue;
-    auto file = find_in_any_case(directory, current);
-    if (file) file->spelling = legacy;
-    return file;
+    if (ascii_lower(legacy) == wanted) return find_in_any_case(directory, current);
   }
   return std::nullopt;
 }

@@ -11,13 +11,8 @@
 
 namespace dkron {
 
-struct ZoneFile {
-  Path path;
-  std::string spelling;  // The requested name, in the case that the database uses.
-};
-
 // Ignores the case of `name`. A legacy name that the host lacks, such as US/Eastern, resolves to
 // the zone that it stands for.
-std::optional<ZoneFile> find_zone_file(const Path& directory, std::string_view name);
+std::optional<Path> find_zone_file(const Path& directory, std::string_view name);
 
 }  // namespace dkron

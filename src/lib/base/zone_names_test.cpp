@@ -39,9 +39,6 @@ TEST_F(OwnZones, ResolvesLegacyNamesAndAnyCase) {
     EXPECT_EQ(hours_in_january(*zone), -5);
     EXPECT_EQ(zone->name(), name);
   }
-  EXPECT_TRUE(TimeZone::load("US/Eastern")->is_spelled_exactly());
-  EXPECT_TRUE(TimeZone::load("America/New_York")->is_spelled_exactly());
-  EXPECT_FALSE(TimeZone::load("america/new_york")->is_spelled_exactly());
   EXPECT_TRUE(TimeZone::load("utc"));
   EXPECT_FALSE(TimeZone::load("US/Pacific"));
   EXPECT_FALSE(TimeZone::load("america"));

@@ -138,7 +138,7 @@ Result<Range> parse_base(std::string_view base, std::string_view part, const Bou
 }
 
 // The order of the checks decides which error is reported (spec engine 4.8).
-Result<Range> parse_range(std::string_view part, const Bounds& bounds, Remarks* remarks) {
+Result<Range> parse_range(std::string_view part, const Bounds& bounds) {
   const auto pieces = split_at(part, '/');
   auto range = parse_base(pieces[0], part, bounds);
   if (!range) return range;
@@ -154,8 +154,6 @@ Result<Range> parse_range(std::string_view part, const Bounds& bounds, Remarks* 
   // Sunday is also 7, so it can end a range.
   std::uint64_t highest = bounds.max;
   if (is_day_of_week(bounds) && range->start <= 7 && range->end <= 7) {
-    const bool ends_on_sunday = range->end == 0 && range->start > 0;
-    remarks->is_extended |= ends_on_sunday || range->start == 7 || range->end == 7;
     if (range->start == 7 && range->end < 7) range->start = 0;
     if (range->end == 0 && range->start > 0) range->end = 7;
     highest = 7;
@@ -248,10 +246,10 @@ Result<Field> parse_field(std::string_view text, std::size_t position, SpecialDa
     if (part.empty()) continue;
     if ((position == kDayField && add_special_day(ascii_lower(part), special)) ||
         (position == kWeekdayField && add_special_weekday(ascii_lower(part), special))) {
-      has_special = remarks->is_extended = true;
+      has_special = true;
       continue;
     }
-    const auto range = parse_range(part, bounds, remarks);
+    const auto range = parse_range(part, bounds);
     if (!range) return fail(range.error());
     check_step(part, *range, position, remarks);
     if ((part.starts_with("*-") || part.starts_with("?-")) && !field.is_star)

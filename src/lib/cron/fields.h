@@ -40,7 +40,6 @@ inline std::optional<int> next_bit(std::uint64_t bits, int from) {
 // What parsing found out about an accepted expression.
 struct Remarks {
   std::vector<std::string> warnings;
-  bool is_extended = false;  // It uses syntax that release 0.1.0 rejects.
 };
 
 // Exactly six texts, in the order of the members. Errors carry the reference's texts (spec 4.8).

@@ -125,22 +125,18 @@ Result<FieldSet> parse_calendar(std::string_view text, Remarks* remarks) {
 }
 
 // The text after a descriptor such as "@at ".
-std::string_view argument_of(std::string_view text, Remarks* remarks) {
-  const std::string_view rest = text.substr(text.find(' ') + 1);
-  const std::string_view trimmed = go::trim_space(rest);
-  remarks->is_extended |= trimmed != rest;
-  return trimmed;
+std::string_view argument_of(std::string_view text) {
+  return go::trim_space(text.substr(text.find(' ') + 1));
 }
 
 // The interval of @every: whole seconds, at least one.
 Result<Duration> parse_every(std::string_view descriptor, Remarks* remarks) {
-  const std::string_view text = argument_of(descriptor, remarks);
+  const std::string_view text = argument_of(descriptor);
   const auto parsed = parse_duration(text);
   if (!parsed) {
     return invalid("failed to parse duration " + std::string(descriptor) + ": " +
                    parsed.error().message);
   }
-  remarks->is_extended |= text.find_first_of("dw") != text.npos;
   const Duration interval =
       std::max<Duration>(seconds(1), std::chrono::duration_cast<seconds>(*parsed));
   if (interval != *parsed) {
@@ -165,7 +161,6 @@ Result<Instant> parse_time(std::string_view text, const TimeZone* zone, Remarks*
     return invalid(instant.error().message +
                    " (hint: set the job's timezone, or add a UTC offset, as in " + local + "Z)");
   }
-  remarks->is_extended = true;
   const auto found = zone->from_civil(TimeZone::utc().to_civil(*as_utc).civil);
   if (found.kind != TimeZone::Kind::Unique) {
     remarks->warnings.push_back(
@@ -271,19 +266,10 @@ Result<Schedule> Schedule::parse(std::string_view expression, std::string_view j
   const auto has_prefix = take_zone(&text, options, &impl->zone, remarks);
   if (!has_prefix) return fail(has_prefix.error());
   const TimeZone* named = *has_prefix || options.is_zone_named ? &impl->zone : nullptr;
-  const bool is_indented = go::trim_space(expanded).data() != expanded.data();
-  const bool is_padded = go::trim_space(expanded).size() != expanded.size();
-  const bool took_no_padding =
-      !*has_prefix && text.starts_with('@') && !text.starts_with("@after ");
-  const bool took_no_zone = text == "@manually" || text == "@minutely" ||
-                            text.starts_with("@at ") || text.starts_with("@after ");
-  remarks->is_extended = (is_indented && (*has_prefix || text.starts_with('@'))) ||
-                         (is_padded && took_no_padding) || (*has_prefix && took_no_zone) ||
-                         (named != nullptr && !named->is_spelled_exactly());
 
   if (text == "@manually") return schedule;
   if (text.starts_with("@at ")) {
-    const auto instant = parse_time(argument_of(text, remarks), named, remarks);
+    const auto instant = parse_time(argument_of(text), named, remarks);
     if (!instant) {
       return invalid("failed to parse date " + expanded + ": " + instant.error().message);
     }
@@ -480,10 +466,6 @@ const TimeZone& Schedule::zone() const {
 const std::vector<std::string>& Schedule::warnings() const {
   return impl_->remarks.warnings;
 }
-bool Schedule::is_extended() const {
-  return impl_->remarks.is_extended;
-}
-
 bool Schedule::never_fires() const {
   if (impl_->parts != nullptr) return impl_->parts->empty();
   return impl_->kind == Kind::Fields && selects_no_date(impl_->fields);

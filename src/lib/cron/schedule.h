@@ -104,8 +104,6 @@ class Schedule {
   const TimeZone& zone() const;
   // Parts of the expression that are ignored, or that are read in a surprising way.
   const std::vector<std::string>& warnings() const;
-  // Whether it uses syntax that release 0.1.0 rejects.
-  bool is_extended() const;
 
   // True when no activation can ever follow any instant (30 February; @manually is not counted).
   bool never_fires() const;

@@ -21,7 +21,6 @@ Result<Schedule> parse_in(std::string_view expression, std::string_view zone = "
 std::string first_days(const std::string& day_fields, int count = 4) {
   const auto schedule = parse_in("0 0 0 " + day_fields);
   if (!schedule) return schedule.error().message;
-  EXPECT_TRUE(schedule->is_extended()) << day_fields;
   std::string days;
   Instant at = *parse_rfc3339("2025-12-31T12:00:00Z");
   for (int i = 0; i < count; ++i) {
@@ -59,11 +58,10 @@ TEST(ExtendedSyntax, SundayIsAlsoSeven) {
 TEST(ExtendedSyntax, AcceptsBlanksAndZonesInAnyCase) {
   for (const char* text : {" @daily", "@daily\r\n", "@every  5m", " TZ=UTC 0 0 0 * * *",
                            "TZ=UTC @minutely", "TZ=europe/berlin @daily"}) {
-    ASSERT_TRUE(parse_in(text)) << text;
-    EXPECT_TRUE(parse_in(text)->is_extended()) << text;
+    EXPECT_TRUE(parse_in(text)) << text;
   }
   for (const char* text : {" 0 0 0 * * 0-6 ", "TZ=Europe/Berlin @daily ", "@minutely", "@every 5m"})
-    EXPECT_FALSE(parse_in(text, "Asia/Tokyo")->is_extended()) << text;
+    EXPECT_TRUE(parse_in(text, "Asia/Tokyo")) << text;
 }
 
 TEST(ExtendedSyntax, ReadsAOneOffTimeInTheZoneOfTheJob) {

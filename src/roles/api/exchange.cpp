@@ -36,7 +36,7 @@ void Exchange::respond(Reply&& reply) {
 }
 
 Response Exchange::error_response(Error error) {
-  // Older servers recognize this error by its text, so it is reworded only here.
+  // Its stored text cannot change, so it is reworded only here.
   if (state::is_failed_condition(error)) {
     error.message =
         "precondition failed: the job's current state does not satisfy If-Match or "

@@ -173,8 +173,7 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
   add_moved_time_notices(stored, asked_at, now, &notices);
   if (auto gap = find_gap_notice(stored, now)) notices.push_back(std::move(*gap));
   std::ranges::move(slow_notices, std::back_inserter(notices));
-  if (auto each = model::find_must_succeed_notice(stored);
-      !each.empty() && services.cluster.versions().committed >= state::kOwedVersion)
+  if (auto each = model::find_must_succeed_notice(stored); !each.empty())
     notices.push_back(std::move(each));
   for (const std::string& name : stored.notify) {
     if (services.samples != nullptr &&

@@ -124,14 +124,6 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
 
   void on_remaining(const UncanceledRuns& runs) {
     if (runs.count == 0) return done_(canceled_);
-    if (command_.after_group() == 0) {
-      return done_(fail(
-          ErrorCode::Unsupported,
-          fmt::format("canceled only {} of {} runs, because canceling more at once requires "
-                      "cluster version {}; repeat the request when the canceled runs have ended",
-                      canceled_, canceled_ + runs.count, state::kBatchedCancelVersion),
-          ErrorDetail::ClusterVersionTooLow));
-    }
     // Without an end, a job that keeps launching could keep the request going.
     command_.set_until_group(runs.last_group);
     propose_batch();

@@ -97,17 +97,6 @@ TEST_F(CancellationTest, fails_if_a_later_command_fails_and_can_be_repeated) {
   EXPECT_EQ(uncanceled(), 0);
 }
 
-TEST_F(CancellationTest, fails_at_an_earlier_cluster_version_only_if_runs_are_left) {
-  bench_.raise_version(state::kBatchedCancelVersion - 1);
-  launch(kCancelBatch);
-  EXPECT_EQ(cancel().value_or(0), kCancelBatch);
-  launch(kNodesPerRun);
-  const auto result = cancel();
-  ASSERT_FALSE(result);
-  EXPECT_TRUE(result.error().message.starts_with("canceled only 4096 of 4160 runs"));
-  EXPECT_EQ(cancel("n1").value_or(0), kCancelBatch / kNodesPerRun + 1);
-}
-
 TEST_F(CancellationTest, a_replacement_cancels_all_earlier_runs) {
   bench_.raise_version(state::kBatchedCancelVersion);
   launch(kCancelBatch + kNodesPerRun);

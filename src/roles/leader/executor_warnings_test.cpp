@@ -10,7 +10,6 @@ namespace {
 
 using cluster::testing_support::failed;
 using cluster::testing_support::member;
-using cluster::testing_support::with_version;
 using cluster::testing_support::without_tag;
 
 class MixedNodesTest : public testing::Test {
@@ -23,10 +22,10 @@ class MixedNodesTest : public testing::Test {
     for (const char* name : {"command", "env", "success_codes"})
       shell.settings.push_back({.name = name, .label = "", .description = ""});
     executors_.add(std::move(shell));
-    executors_.add({.name = "kafka", .make = none, .since = 6});
-    peers_.apply(with_version(member("new")));
-    peers_.apply(member("old"));
-    peers_.apply(with_version(host_));
+    executors_.add({.name = "kafka", .make = none});
+    peers_.apply(member("new"));
+    peers_.apply(member("old", {{"dkron_cv", std::to_string(state::kOldestLiveVersion)}}));
+    peers_.apply(host_);
   }
   void add_dkron4_agent() {
     peers_.apply(without_tag(member("go", {{"kind", "go"}}), cluster::kLedgerTag));
@@ -57,7 +56,6 @@ class MixedNodesTest : public testing::Test {
 
 TEST_F(MixedNodesTest, a_run_goes_only_to_a_node_that_has_its_executor) {
   EXPECT_EQ(nodes_for("shell"), (Names{"host", "new", "old"}));
-  EXPECT_EQ(nodes_for("kafka"), (Names{"host", "new"}));
   EXPECT_EQ(nodes_for("my-thing"), Names{"host"});
   EXPECT_EQ(nodes_for("thing"), (Names{"host", "new", "old"})) << "nobody has it";
   peers_.apply(failed(host_));
@@ -71,10 +69,7 @@ TEST_F(MixedNodesTest, a_dkron4_agent_may_have_any_executor) {
   EXPECT_EQ(warnings_for("ftp"), Names{});
   EXPECT_THAT(warnings_for("thing"), testing::ElementsAre(testing::HasSubstr("will fail")));
   add_dkron4_agent();
-  EXPECT_EQ(nodes_for("kafka"), (Names{"go", "host", "new"}));
-  state::AttemptOpened attempt;
-  attempt.job = std::make_shared<model::Job>(job_);
-  EXPECT_EQ(needs::why_unfit(needs_of_attempt(attempt, executors_), {.is_dkron4 = true}), "");
+  EXPECT_EQ(nodes_for("kafka"), (Names{"go", "host", "new", "old"}));
   EXPECT_EQ(nodes_for("thing"), Names{"go"});
   EXPECT_EQ(warnings_for("thing"), Names{});
   job_.tags = model::StringMap{{"kind", "other"}};
@@ -94,7 +89,7 @@ TEST_F(MixedNodesTest, the_obstacle_to_a_run_follows_from_the_executor_and_the_n
   job_.tags = model::StringMap{{"size", "s"}};
   EXPECT_EQ(Names{obstacle_for("ftp")}, warnings_for("ftp"));
   EXPECT_THAT(obstacle_for("shell"), testing::HasSubstr("small does not allow the executor"));
-  EXPECT_THAT(obstacle_for("kafka"), testing::HasSubstr("small needs a newer dkron"));
+  EXPECT_EQ(obstacle_for("kafka"), "");
 }
 
 TEST_F(MixedNodesTest, warns_of_what_a_matching_dkron4_agent_lacks_and_avoids_it) {

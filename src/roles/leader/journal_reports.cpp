@@ -56,13 +56,9 @@ void JournalReports::read_state(Read read, Then then) {
 void JournalReports::check_next() {
   if (!node_.empty() || pending_.empty()) return;
   node_ = pending_.extract(pending_.begin()).value();
-  read_state(
-      [node = node_](const store::Reader& reader) -> Result<bool> {
-        DK_ASSIGN(const auto cluster, state::read_cluster(reader));
-        DK_ASSIGN(const bool has_reported, state::has_node_reported(reader, node));
-        return !has_reported && state::cluster_version_of(cluster) >= state::kRunReportsVersion;
-      },
-      [this](bool is_needed) { is_needed ? ask() : finish_node(); });
+  read_state([node = node_](
+                 const store::Reader& reader) { return state::has_node_reported(reader, node); },
+             [this](bool has_reported) { has_reported ? finish_node() : ask(); });
 }
 
 void JournalReports::ask() {

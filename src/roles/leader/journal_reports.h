@@ -33,9 +33,6 @@ class JournalReports {
   void start();
   void stop();
   void on_peer_change(const std::string& name);
-  void on_change(const state::ClusterVersionRaised&) {
-    if (term_.is_active()) start();
-  }
 
  private:
   struct Pages {

@@ -33,8 +33,8 @@ Leader::Leader(Services services)
       journals_(
           {runner_services_, services_.own_server, services_.peers, services_.client, recall_}),
       lost_runs_(runner_services_, services_.peers, services_.client),
-      office_({services_.raft, runner_services_, engine_, [this] { start_duties(); },
-               [this] { stop_duties(); }, &services_.timings,
+      office_({services_.raft, runner_services_, engine_, services_.cluster_version,
+               [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
                std::bind_front(&RunRecall::start, &recall_), services_.on_elected}),
       control_({runner_services_, engine_.groups(), services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
@@ -60,14 +60,7 @@ RemoteRuns::Services Leader::remote_services() {
           .on_unbegun = [this](const state::AttemptOpened& attempt,
                                Task stays) { engine_.runner().move(attempt, std::move(stays)); },
           .offers = services_.dispatch_retries,
-          .needs =
-              [this](const state::AttemptOpened& attempt) {
-                return needs_of_attempt(attempt, services_.executors);
-              },
-          .adapt =
-              [this](model::Job* job, state::ClusterVersion node_version) {
-                adapt_to_node(job, node_version, services_.executors);
-              },
+          .simplify = [this](model::Job* job) { simplify_settings(job, services_.executors); },
           .vault = services_.vault,
           .has_node_window =
               [this](const state::AttemptOpened& attempt) {
@@ -141,7 +134,6 @@ void Leader::on_applied(const state::Change& change) {
     state::notify(control_, change);
     state::notify(remote_, change);
     state::notify(lost_runs_, change);
-    state::notify(journals_, change);
   });
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);

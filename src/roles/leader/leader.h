@@ -61,6 +61,7 @@ class Leader {
     store::Store& store;
     const state::JobIndex& index;
     raft::Node& raft;
+    std::function<state::ClusterVersion()> cluster_version;  // The committed one.
     decltype(runner::Services::propose) propose;
 
     const cluster::PeerTable& peers;

@@ -74,11 +74,11 @@ void LostRuns::on_peer_change(const std::string& name) {
   if (can_ask(name)) start_round_soon();
 }
 
-// An older node would end an attempt that it is still running.
+// An outdated node may end an attempt that it is still running.
 bool LostRuns::can_ask(const std::string& node) const {
   const cluster::Peer* peer = peers_.find(node);
-  return peer != nullptr && peer->is_alive() && !peer->rpc_address.empty() &&
-         peer->max_version >= state::kUnstartedRunsVersion;
+  return peer != nullptr && peer->is_alive() && !peer->rpc_address.empty() && peer->has_journal() &&
+         !peer->program().is_outdated();
 }
 
 void LostRuns::start_round_soon() {

@@ -24,7 +24,7 @@ class LostRunsTest : public testing::Test {
     loss.set_lost(true);
     loss.clear_started_at();
     bench.apply(state::Kind::Done, loss);
-    peers_.apply(failed(with_version(member("n1"))));
+    peers_.apply(failed(member("n1")));
     lost_.start();
     run_round(LostRuns::kShortPause);
   }
@@ -50,7 +50,7 @@ class LostRunsTest : public testing::Test {
 
 TEST_F(LostRunsTest, asks_a_node_that_returns_until_its_proof_is_committed) {
   EXPECT_TRUE(client_.stops.empty());
-  bring_back(with_version(member("n1")));
+  bring_back(member("n1"));
   ASSERT_EQ(client_.stops.size(), 1U);
   EXPECT_TRUE(client_.last_stop.only_if_unstarted);
   EXPECT_EQ(client_.last_stop.journal, 4711U);
@@ -68,7 +68,7 @@ TEST_F(LostRunsTest, asks_a_node_that_returns_until_its_proof_is_committed) {
 }
 
 TEST_F(LostRunsTest, leaves_the_run_lost_if_the_node_has_no_proof) {
-  bring_back(with_version(member("n1")));
+  bring_back(member("n1"));
   ASSERT_EQ(client_.stops.size(), 1U);
   client_.stops[0].second(false);
   leader_.commit();
@@ -87,7 +87,7 @@ TEST_F(LostRunsTest, does_not_ask_an_older_node_and_forgets_the_attempt_in_the_e
 }
 
 TEST_F(LostRunsTest, proposes_nothing_after_it_has_stopped) {
-  bring_back(with_version(member("n1")));
+  bring_back(member("n1"));
   ASSERT_EQ(client_.stops.size(), 1U);
   lost_.stop();
   client_.stops[0].second(true);

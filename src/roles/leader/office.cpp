@@ -42,13 +42,34 @@ void Office::take() {
       return;
     }
     if (services_.on_elected) services_.on_elected();
-    initialise_cluster();
-    services_.recall(tenure_.guard([this](const runner::Decided& decided) {
-      services_.engine.start(decided, [this](const Result<runner::Engine::Started>& started) {
-        if (started) return enter(*started);
-        try_again_later("dkron: failed to establish leadership", started.error());
-      });
-    }));
+    reach_version_floor();
+  }));
+}
+
+// The conversion is one entry, so every server applies the same entries by the old rules. It waits
+// for no absent server, because none of an older release can return (raft/transport/hello.h).
+void Office::reach_version_floor() {
+  if (services_.cluster_version() >= state::kOldestLiveVersion) return take_over_work();
+  store::SetClusterVersionCommand command;
+  command.set_version(state::kOldestLiveVersion);
+  services_.runner.propose(
+      {state::make_command(state::Kind::SetClusterVersion, command)},
+      tenure_.guard([this](const Result<std::vector<raft::Outcome>>& outcomes) {
+        if (outcomes) return take_over_work();
+        try_again_later("dkron: Could not raise the cluster version", outcomes.error());
+      }),
+      false);
+}
+
+void Office::take_over_work() {
+  DK_ASSERT(is_leader_ && !is_held_);
+  DK_ASSERT(services_.cluster_version() >= state::kOldestLiveVersion);
+  initialise_cluster();
+  services_.recall(tenure_.guard([this](const runner::Decided& decided) {
+    services_.engine.start(decided, [this](const Result<runner::Engine::Started>& started) {
+      if (started) return enter(*started);
+      try_again_later("dkron: failed to establish leadership", started.error());
+    });
   }));
 }
 

@@ -1,10 +1,14 @@
 // Office: what a server does because it leads, from winning leadership to losing it.
 //
-// Takes office in steps: a barrier (everything committed before is applied here), behind a recovery
-// the nodes are asked for runs that nobody else knows, then the open work is read from the store
-// and taken over by the runner, then the scheduler starts; so nothing that is due is launched
-// before every open run has been handed to its node. Nothing of the former leader's memory is
-// needed. Until the last step the server refuses what only a leader may do. Main loop's thread.
+// A new leader takes these steps, and refuses what only a leader may do until the last one:
+//
+//   1. A barrier, after which everything that was committed is applied here.
+//   2. It raises the cluster version to the floor (state/features.h).
+//   3. After a recovery, it asks the nodes for runs that only they know.
+//   4. The runner takes over the open work from the store.
+//   5. The scheduler starts, so nothing is launched before every open run has been dispatched.
+//
+// It needs nothing from the former leader's memory. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +20,7 @@
 #include "core/runner/engine/term.h"
 #include "core/runner/ledger_cleaner.h"
 #include "core/runner/state_cleaner.h"
+#include "core/state/features.h"
 #include "lib/telemetry/timings.h"
 #include "storage/raft/node.h"
 
@@ -27,6 +32,7 @@ class Office {
     raft::Node& raft;
     runner::Services runner;
     runner::Engine& engine;
+    std::function<state::ClusterVersion()> cluster_version;  // The committed one.
     std::function<void()> on_taken;
     std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.
     const telemetry::Timings* timings = nullptr;  // Null: nobody measures.
@@ -47,6 +53,8 @@ class Office {
 
  private:
   void take();
+  void reach_version_floor();
+  void take_over_work();
   void initialise_cluster();
   void enter(const runner::Engine::Started& started);
   void lay_down();

@@ -61,8 +61,8 @@ void Processing::process(std::uint64_t uid, model::Execution execution, OnProces
   const Duration age = system_clock().wall() - execution.finished_at;
   const Duration patience = std::clamp<Duration>(kLimit - age, kLimitOfOld, kLimit);
   item.late_at = system_clock().steady() + (slow_.contains(uid) ? Duration(0) : patience);
-  if (!execution.success && has_outbox_())
-    execution.alert_output = std::make_shared<const std::string>();
+  // The outbox sends what the alert processors say of failed attempts.
+  if (!execution.success) execution.alert_output = std::make_shared<const std::string>();
   item.execution = std::make_shared<const model::Execution>(std::move(execution));
   const auto work = [this, key, shared = item.execution] { start(key, shared); };
   const std::size_t size_bytes = item.execution->output.size();

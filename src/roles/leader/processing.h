@@ -47,8 +47,6 @@ class Processing {
     return processors_.check(processor, settings);
   }
   const telemetry::CounterFamily& failures() const { return failures_; }
-  // While this returns true, the outbox sends what the alert processors say of failed attempts.
-  void use_outbox_if(std::function<bool()> has_outbox) { has_outbox_ = std::move(has_outbox); }
   using OnProcessed = std::function<void(model::Execution)>;
   // Answers once, with the output that is to be recorded.
   void process(std::uint64_t uid, model::Execution execution, OnProcessed done);
@@ -73,7 +71,6 @@ class Processing {
   const store::Store& store_;
   const processor::Processors processors_;
   telemetry::CounterFamily failures_;
-  std::function<bool()> has_outbox_ = [] { return false; };
   std::map<Key, Item> items_;     // On their way.
   std::set<std::uint64_t> slow_;  // Jobs for which nobody waits.
   // Threads that come back when this object is gone find it so.

@@ -82,29 +82,38 @@ void RemoteRuns::order(Attempt& attempt, bool is_reattach) {
   const std::string node = attempt.opened.node;
   const cluster::Peer* peer = services_.peers.find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty()) return;
-  if (!peer->has_journal() && attempt.may_run) return await_dkron4_result(attempt);
+  const needs::Program program = peer->program();
+  if (program.is_dkron4 && attempt.may_run) {
+    return await_result(attempt,
+                        "the leader changed, and a Dkron 4 agent cannot report on an earlier run; "
+                        "it may still be running");
+  }
   if (attempt.opened.journal != 0 && peer->has_journal() &&
       attempt.opened.journal != peer->journal) {
     give_up(attempt, std::string(node::kJournalLost));
     return;
   }
   // A run that has started only has to be followed to its end.
-  const needs::Needs needs =
-      attempt.has_started() ? needs::Needs() : services_.needs(attempt.opened);
-  if (const std::string why = needs::why_unfit(needs, peer->program()); !why.empty())
-    return leave_unfit_node(attempt, "node " + node + " " + why + "; upgrade it");
+  needs::Needs needs;
+  if (!attempt.has_started()) {
+    needs = needs::of_run(*attempt.opened.job, needs::traits_of(attempt.opened));
+    if (const std::string why = needs::why_unfit(needs, program); !why.empty())
+      return leave_unfit_node(attempt, "node " + node + " " + why + "; upgrade it");
+  }
   // A dispatch would start a canceled run that the node does not have yet.
   if (attempt.is_canceled() && !is_reattach) {
     if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
     return tell_to_stop(attempt);
   }
   rpc::RunRequest request = make_run_request(attempt.opened, attempt.last, services_.identity());
-  services_.adapt(&request.job, peer->max_version);
-  if (!peer->has_journal()) needs::translate_for_dkron4(attempt.opened, &request.job);
+  if (program.is_dkron4) {
+    services_.simplify(&request.job);
+    needs::translate_for_dkron4(attempt.opened, &request.job);
+  }
   request.launch->required_version = needs::required_version(needs);
   if (!std::exchange(attempt.has_expired, false) && attempt.is_waiting() && !is_reattach)
     request.launch->start_by = start_deadline(request.job, attempt.ordered_at);
-  request.uses_dispatch_stream = peer->max_version >= state::kDispatchStreamVersion;
+  request.uses_dispatch_stream = !program.is_dkron4 && !program.is_outdated();
   if (services_.vault != nullptr)
     request.launch->secrets = services_.vault->open(request.job.secrets);
   const node::RunKey key = key_of(attempt.opened);
@@ -130,19 +139,17 @@ Instant RemoteRuns::start_deadline(const model::Job& job, std::optional<Duration
   return services_.clock.wall() + (since ? *since + limit - services_.clock.steady() : limit);
 }
 
-// A Dkron 4 agent starts whatever it is given, however often.
-void RemoteRuns::await_dkron4_result(Attempt& attempt) {
+// For a node that may have the run, but must not be sent it: a Dkron 4 agent starts whatever it is
+// given, however often, and an unfit node would start a run that never reached it.
+void RemoteRuns::await_result(Attempt& attempt, const std::string& why) {
   answered(attempt);  // No answer will come.
-  if (attempt.trouble.empty())
-    attempt.trouble =
-        "the leader changed, and a Dkron 4 agent cannot report on an earlier run; it may still "
-        "be running";
+  if (attempt.trouble.empty()) attempt.trouble = why;
   if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
 }
 
-// The job was edited or the node was rolled back after the node had been chosen.
+// The job was edited or the node's program has changed since the node was chosen.
 void RemoteRuns::leave_unfit_node(Attempt& attempt, const std::string& why) {
-  if (attempt.may_run) return give_up(attempt, why);
+  if (attempt.may_run) return await_result(attempt, why);
   if (std::exchange(attempt.was_unfit, true) || !attempt.stop_because.empty())
     return fail_unbegun(attempt, why);
   offer_elsewhere(attempt);

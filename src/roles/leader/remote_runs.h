@@ -73,10 +73,8 @@ class RemoteRuns {
     // that it was not moved; only then is it offered again, or ordered.
     std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
     config::RunOffers offers{};
-    std::function<needs::Needs(const state::AttemptOpened&)> needs =
-        [](const state::AttemptOpened&) { return needs::Needs(); };
-    std::function<void(model::Job*, state::ClusterVersion)> adapt = [](model::Job*,
-                                                                       state::ClusterVersion) {};
+    // Rewrites the job's executor settings for a Dkron 4 agent.
+    std::function<void(model::Job*)> simplify = [](model::Job*) {};
     // Null: runs get no secrets, so those that need some fail.
     const secrets::Vault* vault = nullptr;
     // Whether `on_no_node` applies to it, so that it is dispatched until its node is known to be
@@ -131,7 +129,7 @@ class RemoteRuns {
   // `is_reattach`: the node has just said that it knows the attempt, so this cannot start it.
   void order(Attempt& attempt, bool is_reattach = false);
   void end_unstarted(Attempt& attempt);
-  void await_dkron4_result(Attempt& attempt);
+  void await_result(Attempt& attempt, const std::string& why);
   void leave_unfit_node(Attempt& attempt, const std::string& why);
   void on_message(const std::string& node, const node::RunKey& key, model::Execution execution);
   void on_result(const std::string& node, const node::RunKey& key, model::Execution result,

@@ -31,38 +31,8 @@ TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committe
   EXPECT_TRUE(results_.empty());  // The node delivered it.
 }
 
-TEST_F(RemoteRunsTest, does_not_dispatch_a_run_to_a_node_that_is_too_old_for_it) {
-  needed_ = {{.what = "the sample executor", .since = 2}};
-  runs_.dispatch(first_order(100));
-  ASSERT_EQ(unbegun_.size(), 1U);
-  stays_();  // No other node takes it.
-  runs_.dispatch(attempt(101));  // From an earlier leader, so it may have started.
-  EXPECT_TRUE(client_.runs.empty());
-  ASSERT_EQ(results_.size(), 2U);
-  for (const Report& report : results_) {
-    EXPECT_FALSE(report.execution.success);
-    EXPECT_EQ(report.execution.output,
-              "node n1 needs a newer dkron for the sample executor; upgrade it");
-  }
-  EXPECT_FALSE(results_[0].execution.lost);
-  EXPECT_TRUE(results_[1].execution.lost);
-
-  peers_.apply(member("n1", {{"dkron_cv", "2"}}));
-  runs_.dispatch(first_order(102));
-  ASSERT_EQ(client_.runs.size(), 1U);
-  EXPECT_EQ(last_run().request.launch->required_version, 2U);
-  needed_[0].since = 3;
-  runs_.dispatch({job_, 103, "n1", 1, 9, {}, 0, {}, false, false, clock_.wall()});
-  EXPECT_EQ(client_.runs.size(), 2U) << "a run that has started is followed to its end";
-}
-
-TEST_F(RemoteRunsTest, uses_the_dispatch_stream_from_version_8_and_binds_results_to_their_run) {
-  peers_.apply(member("n1", {{"dkron_cv", "7"}}));
-  runs_.dispatch(first_order(100));
-  EXPECT_FALSE(last_run().request.uses_dispatch_stream);
-  peers_.apply(member("n1", {{"dkron_cv", "8"}}));
+TEST_F(RemoteRunsTest, binds_results_to_their_run) {
   runs_.dispatch(first_order(101));
-  EXPECT_TRUE(last_run().request.uses_dispatch_stream);
   model::Execution forged = told(clock_.wall(), true);
   forged.node_name = "n2";
   forged.group = 100;

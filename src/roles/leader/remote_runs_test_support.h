@@ -65,7 +65,6 @@ class RemoteRunsFixture : public testing::Test {
   std::vector<std::int64_t> unbegun_;
   Task stays_;
   int begun_ = 0;
-  needs::Needs needed_;
   RemoteRuns runs_{
       {loop_, clock_, peers_, client_, [] { return raft::Identity{"a", 7, 0}; }, seconds(60),
        [this](std::uint64_t, const model::Execution&) { ++begun_; },
@@ -76,10 +75,6 @@ class RemoteRunsFixture : public testing::Test {
        [this](const state::AttemptOpened& a, Task stays) {
          unbegun_.push_back(a.group);
          stays_ = std::move(stays);
-       },
-       config::RunOffers{},
-       [this](const state::AttemptOpened& a) {
-         return needed_.empty() ? needs::of_run(*a.job, needs::traits_of(a)) : needed_;
        }}};
 };
 

@@ -58,17 +58,6 @@ Result<void> check_rows(const store::Reader& now, std::uint64_t id, std::uint64_
               "the snapshot cannot be restored: " + report.problems.front());
 }
 
-// An outcome far ahead of the clock is of a clock that was wrong.
-Instant newest_outcome(const store::Reader& reader, const state::JobIndex& index, Instant now) {
-  Instant newest;
-  const auto cluster = state::read_cluster(reader);
-  if (cluster && state::cluster_version_of(*cluster) >= 9) return newest;  // The rule finds it.
-  index.visit([&](const state::JobSummary& job) {
-    if (job.last_instant - now <= state::kClockBack) newest = std::max(newest, job.last_instant);
-  });
-  return newest;
-}
-
 }  // namespace
 
 void Restorer::propose(raft::Command command, OnOutcome done) {
@@ -132,13 +121,11 @@ void Restorer::settle(std::uint64_t id, OnDone done) {
 void Restorer::check(std::uint64_t id, std::uint64_t pages, const std::string& by,
                      const OnDone& done) {
   const bool accepted = services_.workers.try_post(
-      [this, id, pages, by, done, store = &services_.store, index = &services_.index,
-       now = services_.clock.wall(), post = services_.loop.poster()] {
+      [this, id, pages, by, done, store = &services_.store, post = services_.loop.poster()] {
         auto checked = check_rows(*store->snapshot(), id, pages);
-        post([this, id, done, checked,
-              found = Checked{pages, newest_outcome(store->reader(), *index, now), by}] {
+        post([this, id, pages, by, done, checked] {
           if (checked) {
-            finish(id, found, done);
+            finish(id, pages, by, done);
           } else {
             done(checked);
           }
@@ -148,16 +135,14 @@ void Restorer::check(std::uint64_t id, std::uint64_t pages, const std::string& b
     done(fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));
 }
 
-// Every launch that is in the log before this command is of an instant up to `decided_until`: of
-// earlier leaders by the index, of this one by its clock. What comes behind it was planned with the
-// old state and is refused.
-void Restorer::finish(std::uint64_t id, const Checked& checked, OnDone done) {
+// The apply rule raises `decided_until` to the newest time that an earlier leader has decided. A
+// launch after this command was planned with the old state, and is refused.
+void Restorer::finish(std::uint64_t id, std::uint64_t pages, const std::string& by, OnDone done) {
   store::FinishRestoreCommand command;
   command.set_id(id);
-  command.set_pages(checked.pages);
-  set_time(command.mutable_decided_until(),
-           std::max(services_.clock.wall(), checked.newest_outcome));
-  propose(state::with_author(make_command(Kind::FinishRestore, command), checked.by),
+  command.set_pages(pages);
+  set_time(command.mutable_decided_until(), services_.clock.wall());
+  propose(state::with_author(make_command(Kind::FinishRestore, command), by),
           without_answer(std::move(done)));
 }
 

@@ -24,18 +24,13 @@ class Restorer {
   void take(const state::RestoreStep& step, state::OnDone done, const std::string& by = {});
 
  private:
-  struct Checked {
-    std::uint64_t pages = 0;
-    Instant newest_outcome;  // Of all jobs as they are now.
-    std::string by;
-  };
   using OnOutcome = std::function<void(Result<raft::Outcome>)>;
 
   void propose(raft::Command command, OnOutcome done);
   void settle(std::uint64_t id, state::OnDone done);
   void check(std::uint64_t id, std::uint64_t pages, const std::string& by,
              const state::OnDone& done);
-  void finish(std::uint64_t id, const Checked& checked, state::OnDone done);
+  void finish(std::uint64_t id, std::uint64_t pages, const std::string& by, state::OnDone done);
 
   runner::Services services_;
 };

@@ -1,5 +1,5 @@
-// RunNews: sends the notifications that the outbox does not keep: starts, successes, those of a
-// server without a leader, and all of them below cluster version 10.
+// RunNews: sends the notifications that the outbox does not keep: starts, successes, and those of
+// a server without a leader.
 //
 // They exist only in memory, so a new leader repeats nothing. Each destination has its own lane. A
 // MemoryCourier delivers them. A shutdown waits kPartingLimit for those in progress. Main

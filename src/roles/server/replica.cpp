@@ -23,6 +23,13 @@ void log_pause(const store::SchedulerPause& pause) {
                {{"since", model::get_time(pause.since())}, {"by", pause.by()}});
 }
 
+// A tenure comes first, so that the backup of an upgraded copy never claims the conversion for the
+// cluster that it was copied from.
+bool may_precede_floor(const raft::Command& command) {
+  const auto kind = static_cast<state::Kind>(command.kind);
+  return kind == state::Kind::RecordTenure || kind == state::Kind::SetClusterVersion;
+}
+
 }  // namespace
 
 Replica::Replica(TaskLoop& loop, std::function<void(Error)> on_fatal)
@@ -175,8 +182,10 @@ Result<void> Replica::check_proposal(const std::vector<raft::Command>& commands)
   if (store_->is_out_of_space()) return fail(ErrorCode::Overloaded, "the disk is full");
   if (cluster_version_ == state::kMaxClusterVersion) return {};
   for (const raft::Command& command : commands) {
+    if (cluster_version_ < state::kOldestLiveVersion && !may_precede_floor(command))
+      return fail(ErrorCode::Unavailable, "the leader is raising the cluster version; try again");
     const state::Requirement needed = state::requirement_of(command);
-    if (needed.version <= cluster_version_) continue;
+    if (needed.is_met_at(cluster_version_)) continue;
     return fail(ErrorCode::Conflict,
                 needed.feature + " requires cluster version " + std::to_string(needed.version) +
                     "; upgrade all servers",

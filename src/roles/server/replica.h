@@ -51,8 +51,8 @@ class Replica {
   // Called soon, and after every change of the leader, term, role or Raft configuration.
   void subscribe_to_raft(Task on_change);
 
-  // As raft::Node::propose(), but refused while the disk is full, and for a command that the
-  // committed cluster version does not have: older servers would stop at it.
+  // As raft::Node::propose(), but refused while the disk is full, before the version floor is
+  // committed, and for a command that the committed version lacks: older servers would stop at it.
   void propose(std::vector<raft::Command> commands, raft::ProposeCallback done, bool may_linger);
 
   raft::Node& raft() { return *raft_; }

@@ -10,11 +10,11 @@ namespace {
 
 state::Requirement requirement_of_request(const state::Request& request,
                                           state::ClusterVersion committed) {
-  if (const auto* write = std::get_if<state::Write>(&request)) return state::requirement_of(*write);
+  if (committed >= state::kMaxClusterVersion) return {};
+  if (const auto* write = std::get_if<state::Write>(&request))
+    return state::requirement_of(write->kind);
   if (const auto* restore = std::get_if<state::RestoreSnapshot>(&request))
     return state::requirement_of(restore->step);
-  // Finding a job's requirement parses its schedule, and the newest version meets any.
-  if (committed >= state::kMaxClusterVersion) return {};
   if (const auto* save = std::get_if<state::SaveJob>(&request))
     return state::requirement_to_save(*save->job);
   state::Requirement highest;

@@ -74,6 +74,14 @@ struct SnapshotTarget {
   std::vector<Path> donors;  // Directories that may hold some of the same files.
 };
 
+// The cluster versions by which servers decide whether they can share a log (transport/hello.h).
+struct Versions {
+  std::uint64_t committed = 1;  // As far as this server has applied the log.
+  std::uint64_t floor = 1;      // The lowest one at which this build runs.
+  std::uint64_t highest = 1;
+  std::string_view floor_release{};  // The first release that supports the floor.
+};
+
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
@@ -95,10 +103,7 @@ class StateMachine {
   // states: one of them was given an older copy of its data. 0: not known.
   virtual std::uint64_t history() const { return 0; }
 
-  // The committed cluster version, and the highest one that this build supports. A server receives
-  // nothing from a peer whose committed version it does not support (hello.h).
-  virtual std::uint64_t cluster_version() const { return 1; }
-  virtual std::uint64_t max_cluster_version() const { return 1; }
+  virtual Versions versions() const { return {}; }
 
   // Makes the state durable up to applied_index() and returns a manifest (<= 1 MiB) from which
   // restore() can come back, also after a restart.

@@ -78,20 +78,6 @@ class ConfinedJobs(ClusterTest):
         self.assertEqual(run("team-a")[1], 2)
 
 
-class OlderCluster(AccessTest):
-    def test_what_an_older_server_would_drop_is_refused(self):
-        _, admin = self.secured(arguments=["--max-cluster-version=8"])
-        for rule in ({"capabilities": ["trigger"]}, {"capabilities": ["write"], "users": []},
-                     {"capabilities": ["write"], "recipients": []}, {"capabilities": ["write"], "pools": ["a"]}):
-            answer = admin.call("POST", "/v1/acl/policies/new", {"job": {"*": rule}})
-            self.assertEqual((answer.status, "requires cluster version 9" in answer.text), (409, True), answer.text)
-        team = admin.grant("team", TEAM)
-        self.assertNotIn("is_confined", team.ok("POST", "/v1/jobs", request_job("team-a", "http://127.0.0.1:1")))
-        with_file = request_job("team-a", "https://127.0.0.1:1", tlsRootCAsFile="/ca.pem")
-        self.assertIn("requires cluster version 9", team.call("POST", "/v1/jobs", with_file).text)
-        admin.ok("POST", "/v1/jobs", with_file)
-
-
 class Limits(AccessTest):
     def test_trigger_and_import_allow_no_more_than_they_say(self):
         _, admin = self.secured()

@@ -88,11 +88,6 @@ class PoolPause(AccessTest):
         self.assertTrue(s.wait_finished("manual")[0]["success"])
         self.assertEqual({run["attempt"]: run["success"] for run in s.wait_finished("retried", 2)}, {1: False, 2: True})
 
-    def test_an_earlier_cluster_version_refuses(self):
-        self.start("--max-cluster-version=9")
-        self.assertIn("requires cluster version 10", self.dkron("pool", "pause", "db", status=1).stderr)
-        self.assertNotIn("pause", self.pool())
-
     def test_an_operator_may_pause_through_a_follower_and_a_team_may_not_resume(self):
         cluster, admin = self.secured(servers=2)
         everywhere = {"path": {"/v1/pools/**": {"capabilities": ["create", "update"]}}}

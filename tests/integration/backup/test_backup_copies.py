@@ -1,6 +1,7 @@
 """Copies of a cluster that use its backup location: a rehearsed recovery, a clone and a restored snapshot."""
 
 import json
+import pathlib
 import shutil
 
 import cases
@@ -8,6 +9,8 @@ from backups import back_up, build, findings, jobs_in, ranges, snapshot, wait_up
 from harness import ServerTest, eventually, run_dkron
 from managed import succeed
 
+# The directories `data` and `backup` of a server that was stopped at cluster version 9, with the job "old".
+FORMAT_1_SERVER = pathlib.Path(__file__).parent / "testdata/format-1-server.tar.gz"
 SNAPSHOTS = ["--snapshot-interval=1s", "--snapshot-keep=2"]
 
 
@@ -109,19 +112,17 @@ class Copies(ServerTest):
     def test_a_chain_of_format_1_is_continued_after_the_upgrade(self):
         server = self.server()
         location = back_up(server)
-        server.arguments.append("--max-cluster-version=9")
-        server.start().set_job("old")
-        (first,) = eventually(lambda: ranges(server), "a base")
-        server.stop()
+        shutil.unpack_archive(FORMAT_1_SERVER, server.directory)
+        (old,) = location.glob("continuous/*/*.base")
+        base_index = int(old.name.split("-")[1])
         before = contents(location)
         self.assertEqual(len(list(location.glob("continuous/*/head"))), 1)
-        server.arguments.pop()
         server.start().set_job("new")
         (whole,) = wait_uploaded(server)
-        self.assertEqual((whole["first_index"], whole["checked"]), (first["first_index"], True))
+        self.assertEqual((whole["first_index"], whole["checked"]), (base_index, True))
         self.assertEqual(server.get("/v1/cluster/health")["status"], "healthy")
         self.assertLess(before.items(), contents(location).items())
-        self.assertEqual(jobs_in(build(location, "--until", first["last_index"])), {"old"})
+        self.assertEqual(jobs_in(build(location, "--until", base_index)), {"old"})
         self.assertEqual(jobs_in(build(location)), {"old", "new"})
 
 

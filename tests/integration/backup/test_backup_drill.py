@@ -115,11 +115,6 @@ class Scheduled(ClusterTest):
         self.assertEqual(health(leader)["status"], "degraded")
         follower.wait_log(r"failed drill.*\.base")
 
-    def test_drills_that_cannot_run_are_overdue(self):
-        arguments = ["--drill-interval=1s", "--snapshot-interval=1h", "--max-cluster-version=9"]
-        server = self.cluster(servers=1, arguments=arguments).start().wait_leader()
-        eventually(lambda: "drill_overdue" in findings(server), "the finding")
-
 
 if __name__ == "__main__":
     cases.main()

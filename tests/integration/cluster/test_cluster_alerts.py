@@ -19,8 +19,11 @@ class AlertTest(ClusterTest):
         return self.cluster(servers=servers, arguments=[*self.webhook.flags, "--notify-findings=true",
                                                         f"--notify-findings={self.pager.url}", *arguments])
 
-    def check_leader_change(self, *arguments):
-        cluster = self.prepare(3, *arguments).start()
+
+class Findings(AlertTest):
+    @cases.takes(65)
+    def test_a_new_leader_neither_repeats_nor_forgets(self):
+        cluster = self.prepare(3).start()
         leader = cluster.wait_leader()
         leader.set_job("unsaved")
         leader.call("POST", "/v1/scheduler/pause")
@@ -31,12 +34,6 @@ class AlertTest(ClusterTest):
         self.webhook.wait("finding_cleared", "scheduler_paused")
         self.assertEqual(self.webhook.events("scheduler_paused"), ["finding", "finding_cleared"])
         self.assertEqual(self.webhook.events("backup_off"), ["finding"])
-
-
-class Findings(AlertTest):
-    @cases.takes(65)
-    def test_a_new_leader_neither_repeats_nor_forgets(self):
-        self.check_leader_change()
 
     @cases.takes(75)
     def test_one_survivor_reports_an_outage_which_clears_after_a_recovery(self):
@@ -74,9 +71,6 @@ class Findings(AlertTest):
 
 
 class RareFindings(AlertTest):
-    def test_below_cluster_version_10(self):
-        self.check_leader_change("--max-cluster-version=9")
-
     def test_a_witness_as_the_last_survivor(self):
         cluster = self.prepare(3)
         cluster["server1"].arguments.append("--witness")

@@ -1,5 +1,4 @@
-"""The cluster version with real servers. `--max-cluster-version=1` makes a server advertise what release 0.1.0 does;
-`./dev test upgrade` runs that release itself."""
+"""The cluster version with real servers. `./dev test upgrade` runs earlier releases themselves."""
 
 import os
 import signal
@@ -8,10 +7,9 @@ import time
 
 import cases
 from cluster import ClusterTest
+from dkron4_agent import Dkron4Agent
 from harness import eventually, run_dkron
-from versions import highest_cluster_version
-
-HOLD = "--max-cluster-version=1"
+from versions import FLOOR, HOLD, highest_cluster_version
 
 HIGHEST = highest_cluster_version()
 
@@ -36,12 +34,12 @@ class ClusterVersion(ClusterTest):
             refused = run_dkron("snapshot", "restore", archive, "--yes", "--api-addr", server.address)
             self.assertNotEqual(refused.returncode, 0)
             self.assertRegex(refused.stderr, rf"requires cluster version {HIGHEST}.*Upgrade these servers.*: server2\.")
-            self.assertEqual(version_at(server), 1)
+            self.assertEqual(version_at(server), FLOOR)
             for safety_copy in source.directory.glob("saved.snap.before-*"):
                 safety_copy.unlink()
         nodes = cluster["server1"].get("/v1/cluster/version")["nodes"]
         self.assertEqual({node["name"]: node["max_cluster_version"] for node in nodes},
-                         {"server1": HIGHEST, "server2": 1, "server3": HIGHEST})
+                         {"server1": HIGHEST, "server2": FLOOR, "server3": HIGHEST})
 
         held.stop()
         held.arguments.remove(HOLD)
@@ -59,8 +57,8 @@ class ClusterVersion(ClusterTest):
         cluster.add("worker", False, arguments=[HOLD, "--tag=kind=worker"]).start()
 
         reason = eventually(lambda: leader.members().get("old", {}).get("refused"), "the server is refused")
-        self.assertIn(f"supports only cluster version 1, but the cluster is at version {HIGHEST}", reason)
-        old.wait_log("supports only cluster version 1")
+        self.assertIn(f"supports only cluster version {FLOOR}, but the cluster is at version {HIGHEST}", reason)
+        old.wait_log(f"supports only cluster version {FLOOR}")
         self.assertEqual(set(leader.peers()), {"server1"})
         eventually(lambda: "worker" in leader.members(), "the agent joins")
         leader.set_job("old-enough", tags={"kind": "worker"})
@@ -75,6 +73,30 @@ class ClusterVersion(ClusterTest):
         server.arguments.append(HOLD)
         server.start().wait_log("Ignoring max-cluster-version")
         self.assertEqual(server.members()["server1"]["Tags"]["dkron_cv"], str(HIGHEST))
+
+    def test_a_limit_below_the_floor_is_an_error_that_says_what_to_do(self):
+        for role in ([], ["--server"]):
+            refused = run_dkron("agent", *role, "--check-config", "--bind-addr=127.0.0.1:0",
+                                f"--max-cluster-version={FLOOR - 1}")
+            self.assertEqual(refused.returncode, 1)
+            self.assertRegex(refused.stderr, f"max-cluster-version must be at least {FLOOR}.*Remove the setting")
+
+    def test_a_new_cluster_is_at_the_floor_when_it_has_a_leader(self):
+        cluster = self.cluster(servers=3, arguments=[HOLD]).start()
+        leader = cluster.wait_leader()
+        self.assertEqual(version_at(leader), FLOOR, "it is committed before the leader accepts anything")
+
+    def test_an_agent_below_the_floor_gets_no_runs_and_is_a_finding(self):
+        server = self.cluster(servers=1).start().wait_leader()
+        Dkron4Agent(self, server, "run_journal=1", f"dkron_cv={FLOOR - 1}")  # These make it one of our agents.
+        server.set_job("everywhere")
+        server.run("everywhere")
+        self.assertEqual([run["node_name"] for run in server.finished("everywhere")], [server.name])
+        health = server.get("/v1/cluster/health")
+        self.assertEqual(health["status"], "degraded")
+        (finding,) = [one for one in health["findings"] if one["code"] == "node_outdated"]
+        self.assertEqual(finding["node"], "go")
+        self.assertIn("gets no new runs", finding["cause"])
 
 
 class Forwarding(ClusterTest):

@@ -48,11 +48,6 @@ class Managed(ManagedTest):
 
 
 class Findings(ServerTest):
-    def test_a_limit_that_is_not_enforced(self):
-        server = self.server(arguments=["--max-running-jobs=1", "--max-cluster-version=8"]).start()
-        self.assertEqual(causes(server, "node_limit_ignored"),
-                         ["max-running-jobs of node1 is not enforced below cluster version 9"])
-
     def test_runs_that_wait(self):
         server = self.server(arguments=["--enable-prometheus"]).start()
         server.call("PUT", "/v1/pools/db", {"max_running": 1})

@@ -14,8 +14,10 @@ import time
 import cases
 from cluster import ClusterTest
 from credentials import Authority, openssl
+from dkron4_agent import Dkron4Agent
 from harness import DEADLINE_S, ServerTest, eventually, parse_time, soon
 from receivers import Receiver, WebServer, open_web
+from versions import HOLD
 
 UI = pathlib.Path(__file__).resolve().parents[3] / "ui"
 QUICK = {"delay": "10ms", "max_delay": "10ms", "jitter": 0}
@@ -216,11 +218,6 @@ class OneServer(ServerTest):
             with self.assertRaisesRegex(AssertionError, "400.*signingSecret"):
                 set_http_job(server, web.port, "bad", {"signingSecret": bad})
 
-    def test_signing_needs_cluster_version_9(self):
-        server = self.server(arguments=["--max-cluster-version=8"]).start()
-        with self.assertRaisesRegex(AssertionError, "signingSecret.*version 9"):
-            set_http_job(server, 1, "signed", {"signingSecret": NEW})
-
     def test_webhooks_are_signed(self):
         for setting, secret in ((NEW, NEW), ("any text", secret_of(b"any text"))):
             web = open_web(self, hook=[503])
@@ -248,14 +245,14 @@ class OneServer(ServerTest):
 
 class Agents(ClusterTest):
     def start(self):
-        """The agent "old" gets its runs, and returns their results, without the dispatch stream."""
+        """The agent "old" advertises the cluster version of the previous release."""
         cluster = self.cluster(servers=1)
         keys = cluster.directory / "secrets.key"
         keys.touch(0o600)
         keys.write_bytes(base64.b64encode(bytes(range(32))))
         cluster["server1"].arguments += [f"--secrets-key-file={keys}", "--tag=node=server1"]
         cluster.add("new", False, arguments=["--tag=node=new", "--tag=kind=worker"])
-        cluster.add("old", False, arguments=["--tag=node=old", "--tag=kind=worker", "--max-cluster-version=7"])
+        cluster.add("old", False, arguments=["--tag=node=old", "--tag=kind=worker", HOLD])
         server = cluster.start().wait_leader()
         eventually(lambda: len(server.members()) == 3, "the agents")
         return cluster, server
@@ -283,18 +280,19 @@ class Agents(ClusterTest):
 
     def test_nothing_is_sent_unsigned(self):
         (_, server), web = self.start(), open_web(self)
-        set_http_job(server, web.port, "signed", {"signingSecret": NEW}, tags={"kind": "worker"})
+        Dkron4Agent(self, server)
+        set_http_job(server, web.port, "signed", {"signingSecret": NEW})
         server.run("signed")
-        self.assertEqual([e["node_name"] for e in server.finished("signed")], ["new"])
+        self.assertCountEqual([e["node_name"] for e in server.finished("signed")], ["new", "old", "server1"])
         for name, value in (("valid", NEW + "\n"), ("invalid", "not a key")):
             self.assertLess(server.call("PUT", f"/v1/secrets/{name}", value.encode()).status, 300)
             set_http_job(server, web.port, name, secrets={"config": {"signingSecret": name}})
             server.run(name)
-            self.assertEqual({e["node_name"] for e in server.finished(name)}, {"new", "server1"})
+            self.assertEqual({e["node_name"] for e in server.finished(name)}, {"new", "old", "server1"})
         self.assertIn("signingSecret: expected whsec_", server.finished("invalid")[0]["output"])
-        self.assertEqual(verify(*((NEW, request) for request in web.take_all())), [True] * 3)
+        self.assertEqual(verify(*((NEW, request) for request in web.take_all())), [True] * 6)
 
-    def test_retry_after_survives_both_result_paths_and_a_crash(self):
+    def test_retry_after_survives_the_way_from_an_agent_and_a_crash(self):
         cluster, server = self.start()
         for name in ("new", "old"):
             web = open_web(self, **{name: [(429, {"Retry-After": "600"})]})

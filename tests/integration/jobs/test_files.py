@@ -3,7 +3,6 @@
 import concurrent.futures
 import json
 import pathlib
-import re
 import signal
 
 import cases
@@ -69,12 +68,13 @@ class Configuration(ServerTest):
             self.assertEqual(result.returncode, 1, flag)
             self.assertIn(cause, result.stderr)
 
-    def test_invalid_settings_that_earlier_releases_did_not_read_are_ignored(self):
+    def test_an_invalid_variable_in_a_dotenv_file_is_an_error(self):
         config = self.server().directory / "a.env"
-        config.write_text("DKRON_SERVER=true\nDKRON_PROFILE=x\nDKRON_HTTP_ADDR=a:b:c\nDKRON_TAGS=a=b\n")
-        result = check_config(f"--config={config}")
-        self.assertIn("(server)", result.stdout, result.stderr)
-        self.assertCountEqual(re.findall(r"ignoring '(.*?)'", result.stdout), ["profile", "http-addr", "tags"])
+        for line, cause in (("PROFILE=x", "unknown profile: x"), ("HTTP_ADDR=a:b:c", "a:b:c"), ("TAGS=a=b", "line 2")):
+            config.write_text(f"DKRON_SERVER=true\nDKRON_{line}\n")
+            result = check_config(f"--config={config}")
+            self.assertEqual(result.returncode, 1, line)
+            self.assertIn(cause, result.stderr)
 
     def test_the_check_looks_at_a_servers_data(self):
         s = self.server().start()

@@ -185,14 +185,12 @@ class JobFiles(JobCommandTest):
         self.assertIn("is now enabled", self.job("apply", "-", stdin={"name": "paused", **SHELL}).stdout)
 
     def test_a_dry_run_is_refused_as_the_apply_is_and_writes_nothing(self):
-        self.shared = self.server(arguments=["--max-cluster-version=1"]).start()
-        files = [{"name": "new", **SHELL, "wait_for_node": "1m"}, {"name": "plain", **SHELL}]
-        self.assertRegex(self.job("apply", "--dry-run", "-", stdin=files, status=1).stderr,
-                         r"job new .*requires cluster version .*\n.*would refuse 1 change")
-        self.assertIn("requires cluster version", self.job("apply", "-", stdin=files, status=1).stderr)
-        self.job("apply", "--dry-run", "-", stdin=files[1])
+        self.shared = self.server().start()
+        job = {"name": "new", **SHELL}
+        self.job("apply", "--dry-run", "-", stdin=job)
         self.shared.call("POST", "/v1/pause")
-        self.assertIn("paused", self.job("apply", "--dry-run", "-", stdin=files[1], status=1).stderr)
+        self.assertIn("paused", self.job("apply", "--dry-run", "-", stdin=job, status=1).stderr)
+        self.assertIn("paused", self.job("apply", "-", stdin=job, status=1).stderr)
         self.assertEqual(self.shared.get("/v1/jobs"), [])
 
     def test_rollback_restores_a_definition_but_not_the_disabled_state(self):

@@ -67,7 +67,7 @@ class JobStatus(PipelineTest):
         return self.call("POST", "/v1/acl/tokens", {"name": name, "policies": [name]}).json["secret"]
 
     def test_a_root_and_its_failed_step(self):
-        self.start(version=11)
+        self.start()
         self.step("export", schedule=soon(2), on_no_node="wait", description="a\x1b[2Jb",
                   missed_runs={"policy": "latest", "window": "2h"})
         self.step("load", "export", "echo no such table; exit 3")
@@ -84,7 +84,7 @@ class JobStatus(PipelineTest):
         self.assertNotIn("\n\n", piped)
 
     def test_what_a_job_waits_for(self):
-        self.start(version=11)
+        self.start()
         self.call("PUT", "/v1/calendars/holidays", {"dates": ["2035-01-01"]})
         self.dkron("pool apply db --max-running 2")
         self.dkron("pool pause db")
@@ -101,7 +101,7 @@ class JobStatus(PipelineTest):
                           "Owed:\n Nothing", "Silenced: by .*: known")
 
     def test_credentials_and_the_jobs_of_others_stay_hidden(self):
-        self.start("--acl-enabled", version=11)
+        self.start("--acl-enabled")
         self.step("private")
         self.step("team-load", "private", tags={"gpu": "yes"})
         reader = self.team_token("reader", "read")

@@ -180,8 +180,8 @@ class OnlineRecovery(ClusterTest):
         (run,) = ahead.wait_finished("long")
         self.assertEqual((run["success"], run["output"]), (True, "done\n"))
 
-    def test_a_cluster_at_version_1_reports_a_fenced_server_too(self):
-        cluster = self.cluster(servers=3, arguments=["--max-cluster-version=1"]).start()
+    def test_a_survivor_on_a_random_port_reports_a_fenced_server(self):
+        cluster = self.cluster(servers=3).start()
         survivor, old, lost = cluster.servers
         self.assertEqual(survivor.stop(), 0)
         survivor.arguments.append(f"--http-addr={survivor.ip}:0")  # The port must survive the recovery.

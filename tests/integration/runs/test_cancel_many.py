@@ -9,9 +9,9 @@ RUNS = 4_200
 
 
 class CancelMany(ServerTest):
-    def start_runs(self, *arguments):
+    def start_runs(self):
         """One of them holds the pool's only slot, and the others wait."""
-        server = self.server(arguments=arguments).start()
+        server = self.server().start()
         eventually(lambda: server.call("PUT", "/v1/pools/one", {"max_running": 1}).status == 200, "the pool is saved")
         server.set_job("many", "sleep 600", pool="one")
         with concurrent.futures.ThreadPoolExecutor(64) as clients:
@@ -23,12 +23,6 @@ class CancelMany(ServerTest):
         canceled = run_dkron("job", "cancel", "--where=pool=one", "--api-addr", server.address)
         self.assertEqual((canceled.returncode, canceled.stdout), (0, f"canceling {RUNS} runs of 1 job\n"))
         eventually(lambda: (pool := server.get("/v1/pools/one"))["running"] + pool["waiting"] == 0, "no run is left")
-
-    def test_an_earlier_cluster_version_says_what_is_left(self):
-        server = self.start_runs("--max-cluster-version=9")
-        canceled = run_dkron("job", "cancel", "many", "--api-addr", server.address)
-        self.assertEqual(canceled.returncode, 1)
-        self.assertIn("canceled only 4096 of ", canceled.stderr)
 
 
 if __name__ == "__main__":

@@ -10,8 +10,8 @@ import time
 
 import cases
 from cluster import ClusterTest, start_together
-from harness import BINARY, ServerTest, eventually, parse_time, run_dkron, soon
-from owed_jobs import Work, stamp
+from harness import BINARY, eventually, parse_time, run_dkron, soon
+from owed_jobs import stamp
 from owed_server import DAILY, OwedTest, day
 from secured import Secured
 from terminal import Terminal
@@ -443,36 +443,6 @@ class Owed(OwedTest):
             self.assertEqual(self.node.call("POST", "/v1/owed/dismiss", body).status, 400, body)
         for query, status in (("job=none", 404), ("after=x", 400), ("limit=1001", 400), ("jobs=a", 400)):
             self.assertEqual(self.node.call("GET", "/v1/owed?" + query).status, status, query)
-
-
-class BeforeTheList(ServerTest):
-    def test_the_advice_for_steps_that_a_catch_up_has_stranded_runs_them_once(self):
-        node = self.server(arguments=["--max-cluster-version=10"]).start()
-        work = Work(node.directory)
-        due = int(time.time()) + 3
-        work.add(node, "export", schedule=time.strftime("%S %M %H %d %m *", time.gmtime(due)), timezone="UTC",
-                 missed_runs={"policy": "skip"})
-        for name, parent in (("pdf", "export"), ("send", "pdf")):  # They use no values, which that version loses.
-            node.set_job(name, parent_job=parent, executor_config={
-                "shell": "true", "command": f"echo {name},$DKRON_PIPELINE_SCHEDULED_AT >> {work.directory}/done"})
-        node.kill()
-        eventually(lambda: time.time() > due + 7, "the time is missed")
-        node.start()
-
-        def advice():
-            return {one["job"]: one["next_step"] for one in node.get("/v1/attention")["entries"] if "job" in one}
-
-        def dkron(line):
-            result = run_dkron(*line.split(), "--api-addr", node.address, stdin="")
-            self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
-
-        self.assertIn("--include-dependents", eventually(lambda: advice().get("pdf"), "the step is blocked"))
-        dkron("catch-up export --yes")
-        step = eventually(lambda: "--from-step" in (text := advice()["pdf"]) and text, "the root has succeeded")
-        self.assertNotIn("`", advice()["send"])
-        dkron(step.split("`")[1].removeprefix("dkron ") + " --wait")
-        self.assertEqual([line[:2] for line in work.done()], [(name, stamp(due)) for name in ("export", "pdf", "send")])
-        eventually(lambda: not advice(), "nothing needs attention")
 
 
 class WithoutLeader(ClusterTest):

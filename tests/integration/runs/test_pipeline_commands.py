@@ -275,22 +275,6 @@ class Commands(PipelineTest):
         self.s.wait_finished("load", 4)
         self.assertEqual(times("load"), sorted(times("root")))
 
-    def test_cluster_version_9_only_resumes(self):
-        self.start("--max-cluster-version=9", version=9)
-        self.step("root", schedule="@daily", disabled=True)
-        self.step("load", "root", f"test -e {self.gate}")
-        self.step("report", "load")
-        self.dkron("job run root --wait", 1)
-        for line in ("pipeline cancel root", "pipeline resume root --from=load", "pipeline mark load --done --reason=x",
-                     "job backfill root --from=2026-01-01 --to=2026-01-01 --from-step=load"):
-            for flag in ("", " --dry-run"):
-                self.assertIn("cluster version 10", self.dkron(line + flag, 1).stderr)
-        self.assertIn("step load failed", self.dkron("pipeline list").stdout)
-        self.assertIn("no values", self.dkron(f"job replay load {self.latest('root')['id']} --wait", 1).stderr)
-        self.gate.touch()
-        self.dkron("pipeline resume root --wait")
-        self.assertEqual(self.ran(), ["root", "load", "load", "load", "report"])
-
     def test_a_team_neither_changes_nor_sees_the_steps_of_another(self):
         self.start("--acl-enabled")
         self.step("bi-root", schedule="@daily", disabled=True)

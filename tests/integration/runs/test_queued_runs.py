@@ -13,7 +13,7 @@ from traced_pipelines import PipelineTest
 class QueuedRuns(PipelineTest):
     def setUp(self):
         super().setUp()
-        self.start("--lost-run-timeout=2s", version=11)
+        self.start("--lost-run-timeout=2s")
 
     def runs(self, job, outcome):
         return self.s.get(f"/v1/runs?limit=1000&job={job}&outcome={outcome}")["runs"]

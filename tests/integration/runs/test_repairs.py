@@ -11,7 +11,7 @@ from traced_pipelines import PipelineTest
 
 class Replays(PipelineTest):
     def fail_step(self):
-        self.start(version=11)
+        self.start()
         self.step("export")
         self.step("pdf", "export", f"test -e {self.gate}")
         self.step("send", "pdf")
@@ -48,7 +48,7 @@ class Replays(PipelineTest):
         self.assertEqual(self.ran(), ["export", "pdf", "pdf", "send"])
 
     def test_a_job_without_a_pipeline_gets_a_warning_instead(self):
-        self.start(version=11)
+        self.start()
         self.step("mail", command=f"test -e {self.gate}")
         self.dkron("job run mail --wait", 1)
         failed = self.s.finished("mail")[0]["id"]
@@ -66,8 +66,8 @@ class Replays(PipelineTest):
 
 
 class Branches(PipelineTest):
-    def run_branch(self, version):
-        self.start(f"--max-cluster-version={version}", version=version)
+    def test_a_branch_starts_only_the_cleanup_that_it_reaches(self):
+        self.start()
         self.step("root")
         self.step("left", "root")
         self.step("right", "root")
@@ -76,21 +76,15 @@ class Branches(PipelineTest):
         self.step("unlock", "send", on_parent="finally")
         self.step("tidy", "left", on_parent="finally")
         self.dkron("job run left --wait")
-        return sorted(self.ran())
-
-    def test_a_branch_starts_only_the_cleanup_that_it_reaches(self):
-        self.assertEqual(self.run_branch(11), ["left", "tidy"])
+        self.assertEqual(sorted(self.ran()), ["left", "tidy"])
         self.dkron("job run root --wait")
         self.assertIn("unlock", self.ran())
-
-    def test_cluster_version_10_keeps_its_rule(self):
-        self.assertEqual(self.run_branch(10), ["left", "tidy", "unlock"])
 
 
 class Backfills(PipelineTest):
     def setUp(self):
         super().setUp()
-        self.start(version=11)
+        self.start()
         self.step("root", schedule="@yearly", timezone="UTC")
 
     def test_the_backfill_of_a_step_names_a_command_that_works(self):
@@ -135,7 +129,7 @@ class Backfills(PipelineTest):
 
 class Releases(PipelineTest):
     def hold_runs(self, count, **limits):
-        self.start(version=11)
+        self.start()
         self.step("root")
         self.step("send", "root", self.until_gate, "$DAY", concurrency="queue")
         self.dkron("job hold send --reason=outage")

@@ -11,7 +11,7 @@ from traced_pipelines import PipelineTest
 class RunIds(PipelineTest):
     def setUp(self):
         super().setUp()
-        self.start(version=11)
+        self.start()
 
     def add(self, name, parent=None, command="true"):
         self.step(name, parent, f"echo output of {name}; {command}", note="$DKRON_RUN_ID $DKRON_EXECUTION_GROUP")

@@ -71,8 +71,8 @@ GRPC = {
     "fuff.f": "ExecutionDone, FindUnwanted",
     # Only with a server's certificate.
     "fuffff": """CheckHealth,
-        SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
-        ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs,
+        SetExecution, Promise, Adopt, RequestLeave, ReadIndex, Restore, CancelRuns, StopRun,
+        ReadOutput, ListRuns, RestoreJobs, SetJobs, Submit, Survey, Inspect, Recover,
         ListObjects, Rejoin""",
     "ffffff": "AgentRun, Runs",
 }

@@ -51,13 +51,13 @@ def run_http(_, config):
 class Dkron4Agent(Collector):
     """Joins the server as "go", with the tag kind=go."""
 
-    def __init__(self, test, server):
+    def __init__(self, test, server, *more_tags):
         super().__init__()
         test.addCleanup(self.close)
         ip = take_address()
         tags = ["role=dkron", "region=global", "dc=dc1", "version=4.1.2", f"rpc_addr={self.address}", "kind=go"]
         serf = subprocess.Popen(["serf", "agent", "-node=go", f"-bind={ip}:8946", f"-rpc-addr={ip}:7373",
-                                 f"-join={server.ip}:8946", *(f"-tag={tag}" for tag in tags)],
+                                 f"-join={server.ip}:8946", *(f"-tag={tag}" for tag in [*tags, *more_tags])],
                                 stdout=subprocess.DEVNULL)
         test.addCleanup(serf.wait)
         test.addCleanup(serf.kill)

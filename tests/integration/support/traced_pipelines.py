@@ -7,14 +7,13 @@ from harness import eventually, run_dkron
 class PipelineTest(ClusterTest):
     token = None
 
-    def start(self, *arguments, version=10):
+    def start(self, *arguments):
         self.nodes = self.cluster(servers=1, arguments=list(arguments))
         self.s = self.nodes["server1"]
         self.s.start()
         if "--acl-enabled" in arguments:
             self.token = eventually(
                 lambda: (a := self.s.call("POST", "/v1/acl/bootstrap")).status < 300 and a.json["secret"], "a token")
-        eventually(lambda: self.call("GET", "/v1/cluster/version").json["cluster_version"] >= version, "the version")
         self.gate = self.s.directory / "gate"
         self.trace = self.s.directory / "trace"
         self.trace.touch()

@@ -3,7 +3,11 @@
 import contextlib
 import functools
 
-from harness import Server
+from harness import ROOT, Server
+
+# The highest cluster version of the previous release. A node with HOLD advertises what that release does.
+FLOOR = int((ROOT / "tests/upgrade/releases.txt").read_text().split()[-1])
+HOLD = f"--max-cluster-version={FLOOR}"
 
 
 @functools.cache

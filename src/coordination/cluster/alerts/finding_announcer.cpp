@@ -43,14 +43,6 @@ class BlindSpots {
   std::set<std::pair<std::string, std::string>> worsened_;  // Codes, with their nodes.
 };
 
-// A leader of an earlier release refuses a command with fields that it does not know.
-void drop_details(store::AnnouncedFinding* row) {
-  if (!row->latest_code().empty()) row->set_code(row->latest_code());
-  row->clear_latest_code();
-  row->clear_next_step();
-  row->clear_jobs();
-}
-
 bool try_add_update(state::FindingUpdate update, store::AnnounceFindingsCommand* command) {
   if (command->updates_size() == state::kFindingUpdatesPerCommand) return false;
   *command->add_updates() = std::move(update);
@@ -70,7 +62,7 @@ FindingAnnouncer::Actions FindingAnnouncer::observe(const View& view) {
   actions.record.set_at_ns(view.wall.unix_nanos());
   add_clearings(view, elapsed, &actions);
   add_appearances(view, elapsed, &actions);
-  if (leader_.empty() || !view.can_record) return actions;
+  if (leader_.empty()) return actions;
   for (const store::AnnouncedFinding& finding : owned_.list()) {
     state::FindingUpdate without_message;
     *without_message.mutable_finding() = finding;
@@ -142,8 +134,7 @@ bool FindingAnnouncer::is_awaiting_check(const View& view,
 
 void FindingAnnouncer::add_clearings(const View& view, Duration elapsed, Actions* actions) {
   const BlindSpots blind_spots(view.findings);
-  const store::AnnouncedFindings open = view.can_record ? view.recorded : owned_;
-  for (const store::AnnouncedFinding& finding : open.list()) {
+  for (const store::AnnouncedFinding& finding : view.recorded.list()) {
     History& history = histories_[finding.key()];
     history.last_clear_after =
         std::clamp(Duration(finding.clear_after_ns()), kClearAfter, kRelapseTime);
@@ -153,11 +144,7 @@ void FindingAnnouncer::add_clearings(const View& view, Duration elapsed, Actions
     history.absent_for = is_absent ? history.absent_for + elapsed : Duration(0);
     if (history.absent_for < history.last_clear_after) continue;
     history.weight = Duration(0);
-    if (!view.can_record) {
-      send_from_memory(describe_clearing(finding), actions);
-    } else if (view.is_leader) {
-      try_add_update(describe_clearing(finding), &actions->record);
-    }
+    if (view.is_leader) try_add_update(describe_clearing(finding), &actions->record);
   }
 }
 
@@ -195,7 +182,6 @@ void FindingAnnouncer::add_appearances(const View& view, Duration elapsed, Actio
     if (sent == nullptr && ++open > kOpenLimit && key != kOutageKey) continue;
     state::FindingUpdate update = describe_appearance(*history.present, history.since, sent);
     store::AnnouncedFinding& row = *update.mutable_finding();
-    if (!view.can_record_details) drop_details(&row);
     row.set_sent_at_ns(view.wall.unix_nanos());
     row.set_clear_after_ns(
         std::clamp(history.last_clear_after * kRelapseFactor, kClearAfter, kRelapseTime).count());
@@ -204,7 +190,7 @@ void FindingAnnouncer::add_appearances(const View& view, Duration elapsed, Actio
       row.set_since_ns(sent->since_ns());
       row.set_clear_after_ns(sent->clear_after_ns());
     }
-    if (leader_.empty() || !view.can_record || waited >= kRecordTimeout) {
+    if (leader_.empty() || waited >= kRecordTimeout) {
       send_from_memory(std::move(update), actions);
     } else if (try_add_update(std::move(update), &actions->record)) {
       history.unrecorded_for = waited + elapsed;

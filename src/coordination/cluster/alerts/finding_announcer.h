@@ -1,9 +1,9 @@
 // FindingAnnouncer: decides when a server sends that a finding has appeared or cleared.
 //
 // Every server has one, and shows it the assessment about once a second. The leader's messages go
-// through the log, which also records what is open. During an outage, and below cluster version 10,
-// one server sends from memory. It then owns those findings until the log has recorded them or it
-// has cleared them itself, and its health report keeps the other servers from repeating them.
+// through the log, which also records what is open. During an outage, one server sends from memory.
+// It then owns those findings until the log has recorded them, and its health report keeps the
+// other servers from repeating them.
 //
 // It has no clock and does no I/O. Not thread-safe.
 #pragma once
@@ -44,8 +44,6 @@ class FindingAnnouncer {
     std::string leader{};
     bool is_leader = false;
     bool reports_outages = false;         // True on one of the servers that reach each other.
-    bool can_record = false;              // By the cluster version.
-    bool can_record_details = false;      // The same, for the fields that version 11 has added.
     store::AnnouncedFindings recorded{};  // May be a few seconds old.
     std::set<std::string> owned_by_others{};
     std::set<std::string> unchecked_codes{};  // Their absence means nothing yet.

@@ -34,8 +34,6 @@ class Announcing : public testing::Test {
                                 .leader = leader == kNobody ? "" : std::to_string(leader),
                                 .is_leader = i == leader,
                                 .reports_outages = i == first,
-                                .can_record = can_record,
-                                .can_record_details = can_record_details,
                                 .recorded = sampled,
                                 .unchecked_codes = unchecked};
     for (const FindingAnnouncer& other : servers) {
@@ -69,8 +67,6 @@ class Announcing : public testing::Test {
                                           FindingAnnouncer()};
   std::size_t leader = 0;
   std::size_t first = 1;
-  bool can_record = true;
-  bool can_record_details = true;
   bool commits = true;
   Findings findings;
   std::set<std::string> unchecked;
@@ -206,25 +202,6 @@ TEST_F(Announcing, a_lasting_outage_escalates_and_is_repeated) {
   EXPECT_EQ(pass(minutes(1)), "-election");
 }
 
-TEST_F(Announcing, stores_no_field_that_a_leader_at_version_10_would_refuse) {
-  can_record_details = false;
-  const auto has_details = [](const store::AnnouncedFinding& one) {
-    return !one.latest_code().empty() || !one.next_step().empty() || !one.jobs().empty();
-  };
-  leader = kNobody;
-  findings = {make_finding("election", "", "")};
-  EXPECT_EQ(pass(minutes(1)), "+election");
-  findings = {lost_quorum};
-  EXPECT_EQ(pass(minutes(10)), "+quorum_lost");
-  EXPECT_TRUE(std::ranges::none_of(servers.at(first).owned().list(), has_details));
-  leader = 2;
-  findings = {make_finding("pipelines_failed", "", "")};
-  findings.front().jobs = {"export"};
-  pass(minutes(2));
-  ASSERT_EQ(recorded.list_size(), 1);
-  EXPECT_FALSE(has_details(recorded.list(0)));
-}
-
 TEST_F(Announcing, getting_worse_clears_nothing) {
   findings = {make_finding("deadlines_at_risk", "", ""), low_disk};
   pass(minutes(1));
@@ -246,11 +223,10 @@ TEST_F(Announcing, short_faults_add_up) {
 }
 
 // receive() checks that the two messages of each finding alternate.
-TEST_F(Announcing, the_receiver_knows_the_truth_through_failovers_outages_and_an_upgrade) {
+TEST_F(Announcing, the_receiver_knows_the_truth_through_failovers_and_outages) {
   std::mt19937_64 random(test_seed());
   std::map<std::string, Finding> faults;
   for (int round = 0; round < 150; ++round) {
-    can_record = round >= 50;
     const Finding fault = make_finding("disk_low", std::to_string(random() % 4), "");
     const std::string changed = announcement_key(fault);
     if (faults.erase(changed) == 0) faults.emplace(changed, fault);

@@ -80,7 +80,7 @@ void HealthMonitor::record(const std::string& name, Duration sent_at, const Resu
   const Duration now = services_.clock.steady();
   node.call = 0;
   node.due_at = sent_at + (node.is_server ? kServerInterval : kAgentInterval);
-  // An earlier release has no report, but its refusal shows that it is reachable.
+  // A Dkron 4 node has no report, but its refusal shows that it is reachable.
   if (result || result.error().code == ErrorCode::Unsupported) {
     const Duration lacks_backup_since = node.lacks_backup_since.value_or(now);
     node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};

@@ -32,12 +32,9 @@ bool have_same_servers(const store::Regions& a, const store::Regions& b) {
 
 }  // namespace
 
-std::string why_not_standby(const Peer& server, const store::Regions& regions,
-                            state::ClusterVersion version) {
+std::string why_not_standby(const Peer& server, const store::Regions& regions) {
   if (!server.is_passive && !std::ranges::contains(regions.former(), server.region))
     return "it lacks the setting federation-mode: passive";
-  if (std::min(version, server.max_version) < kRegionsVersion)
-    return "standbys require cluster version 9; upgrade all servers";
   std::set<std::string> names{server.region};
   for (const store::Regions::Server& listed : regions.servers()) names.insert(listed.region());
   if (std::ssize(names) > state::kRegionsLimit ||
@@ -136,7 +133,7 @@ store::Regions RegionKeeper::observe(const raft::Status& status) const {
   for (const Peer* peer : peers.alive_servers()) {
     if (!peer->is_standby || peer->is_unregistered || peer->is_draining || peer->leaves_for_good ||
         !state::listed_server(regions, peer->name).name().empty() ||
-        !why_not_standby(*peer, regions, services_.cluster_version()).empty())
+        !why_not_standby(*peer, regions).empty())
       continue;
     store::Regions::Server& server = *regions.add_servers();
     server.set_name(peer->name);

@@ -17,13 +17,11 @@
 
 namespace dkron::cluster {
 
-inline constexpr state::ClusterVersion kRegionsVersion = 9;
 // A server with more lag is not current.
 inline constexpr Duration kStandbyLagLimit = seconds(5);
 
 // Why this server of another region cannot be added to `regions`; empty if it can.
-std::string why_not_standby(const Peer& server, const store::Regions& regions,
-                            state::ClusterVersion version);
+std::string why_not_standby(const Peer& server, const store::Regions& regions);
 
 struct RegionStep {
   enum class Kind : std::uint8_t { Promote, Demote, Transfer, Complete };
@@ -45,7 +43,6 @@ class RegionKeeper {
     const Clock& clock;
     raft::Node& raft;
     const PeerTable& peers;
-    std::function<state::ClusterVersion()> cluster_version;
     std::function<void(raft::Command, raft::ProposeCallback)> propose;
     std::function<void(raft::Node::OnDone)> transfer_leadership;  // To any other voter.
   };

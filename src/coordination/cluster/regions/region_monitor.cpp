@@ -73,8 +73,7 @@ void RegionMonitor::place_jobs() {
 
 RegionStatus RegionMonitor::status() const {
   const raft::Status raft = services_.raft.status();
-  RegionFacts facts{
-      services_.peers, {}, raft.has_leader, services_.clock.wall(), services_.cluster_version()};
+  RegionFacts facts{services_.peers, {}, raft.has_leader, services_.clock.wall()};
   for (const raft::Server& server : raft.configuration) {
     if (server.is_voter) facts.voters.push_back(server.node_name);
     if (const auto can = services_.can_decrypt(server.node_name))

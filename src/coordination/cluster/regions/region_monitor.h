@@ -26,7 +26,6 @@ class RegionMonitor {
     const store::Store& store;
     const raft::Node& raft;
     const PeerTable& peers;
-    std::function<state::ClusterVersion()> cluster_version;
     std::function<ExecutorNeed(const model::Job&)> executor_need;
     std::function<std::optional<bool>(const std::string& server)> can_decrypt;
   };

@@ -138,7 +138,7 @@ RegionStatus assess_regions(const RegionFacts& facts) {
   }
   for (const auto& [name, peer] : facts.peers.empty_servers()) {
     if (peer.region == status.active || state::is_standby(stored, name)) continue;
-    if (const std::string why = why_not_standby(peer, stored, facts.cluster_version); !why.empty())
+    if (const std::string why = why_not_standby(peer, stored); !why.empty())
       status.findings.push_back(
           make_finding("standby_refused", name,
                        (name + " of region ").append(peer.region).append(" cannot join: " + why)));

@@ -17,7 +17,6 @@ struct RegionFacts {
   std::vector<std::string> voters;
   bool has_leader = false;
   Instant now;
-  state::ClusterVersion cluster_version = state::kMaxClusterVersion;
   // A server or a region is absent from these while it has not been checked.
   std::map<std::string, bool> can_decrypt{};
   std::map<std::string, JobSample> jobs_without_node{};

@@ -36,9 +36,9 @@ class RegionsTest : public testing::Test {
   }
   static std::string region_of(const std::string& name) { return name[0] == 'e' ? "east" : "west"; }
   static gossip::Member regional(const std::string& name, const std::string& cluster_id = "7") {
-    return with_version(member(name, {{"server", "true"},
-                                      {"region", region_of(name)},
-                                      {std::string(kClusterIdTag), cluster_id}}));
+    return member(name, {{"server", "true"},
+                         {"region", region_of(name)},
+                         {std::string(kClusterIdTag), cluster_id}});
   }
   void set_lag(const std::string& name, Duration lag) {
     for (store::Regions::Server& listed : *regions_.mutable_servers()) {
@@ -177,10 +177,9 @@ TEST_F(RegionsTest, a_standby_needs_the_setting_unless_its_region_has_been_activ
   EXPECT_EQ(findings(), "standby_refused");
   const Peer& peer = peers_.all().at("w4");
   regions_.add_former("west");
-  EXPECT_EQ(why_not_standby(peer, regions_, kRegionsVersion), "");
-  EXPECT_NE(why_not_standby(peer, regions_, kRegionsVersion - 1), "");
+  EXPECT_EQ(why_not_standby(peer, regions_), "");
   while (regions_.servers_size() < state::kRegionServersLimit) regions_.add_servers();
-  EXPECT_NE(why_not_standby(peer, regions_, kRegionsVersion), "");
+  EXPECT_NE(why_not_standby(peer, regions_), "");
 }
 
 }  // namespace

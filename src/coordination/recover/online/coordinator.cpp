@@ -243,7 +243,7 @@ void Coordinator::read_merged_jobs(const Sides& sides, const std::shared_ptr<Mer
                                    std::size_t next) {
   const std::string_view prefix = "jobs/";
   while (next < merge->ids.size() && !merge->ids[next].starts_with(prefix)) ++next;
-  if (next == merge->ids.size() || merge->diff.has_only_jobs) {
+  if (next == merge->ids.size()) {
     auto steps = plan_merge(merge->diff, merge->ids);
     if (!steps) return merge->done(fail(steps.error()));
     return send_steps(sides, std::make_shared<std::vector<MergeStep>>(std::move(*steps)), 0,

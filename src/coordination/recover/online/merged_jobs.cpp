@@ -68,8 +68,7 @@ Result<rpc::ObjectPage> read_job_rows(const store::Reader& state, const std::str
   const std::string name = from.substr(kJobRowKeys.size(), end - kJobRowKeys.size());
   rpc::ObjectPage page;
   DK_ASSIGN(const auto job, state::find_job_rows(state, name));
-  DK_ASSIGN(const auto cluster, state::read_cluster(state));
-  if (!job || state::cluster_version_of(cluster) < state::kPartialRestoreVersion) return page;
+  if (!job) return page;
   std::size_t size_bytes = 0;
   const auto add = [&](std::string_view key, std::string_view value) {
     const std::string listed = job_rows_key(name).append(key);

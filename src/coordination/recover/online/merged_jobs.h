@@ -1,7 +1,7 @@
 // Merging jobs from a fenced server by the rules of a partial restore (backup/partial_restore.h).
 //
-// The server lists the rows of a job like objects, under keys that sort after all others. A release
-// before 1.3.0 lists nothing there. Pure functions, except for read_job_rows().
+// The server lists the rows of a job like objects, under keys that sort after all others. Pure
+// functions, except for read_job_rows().
 #pragma once
 
 #include <cstddef>

@@ -42,13 +42,6 @@ std::vector<std::string> differing_fields(const std::string& a, const std::strin
   return {names.begin(), names.end()};
 }
 
-// A job from release 1.0.0 has been converted on its way, so its bytes may differ.
-bool is_same_object(const StateDiff& diff, const state::RowKind& kind, const std::string& a,
-                    const std::string& b) {
-  return kind.content(a) == kind.content(b) ||
-         (diff.has_only_jobs && differing_fields(a, b).empty());
-}
-
 std::unexpected<Error> missing_parent(const std::string& job, const std::string& parent) {
   return invalid("job \"" + job + "\" runs after \"" + parent +
                  "\", which the cluster does not have. Merge both. Nothing was merged");
@@ -77,26 +70,6 @@ void add_restore_steps(const StateDiff& diff, const std::vector<model::Job>& job
     const bool saves = std::holds_alternative<state::Write>(request);
     steps->push_back({saves ? "the jobs" : "", std::move(request)});
   }
-}
-
-// For a fenced server that lists only definitions. Only a job that exists can be held, so a new one
-// is disabled until it has its hold.
-void add_job_steps(const StateDiff& diff, std::vector<model::Job> jobs,
-                   std::vector<MergeStep>* steps) {
-  std::vector<MergeStep> holds;
-  std::vector<model::Job> held;
-  for (model::Job& job : jobs) {
-    const auto hold = diff.differences.find("holds/" + job.name);
-    if (hold == diff.differences.end() || !hold->second.fenced || !is_new_job(diff, job.name))
-      continue;
-    holds.push_back(copy_step(hold->first, hold->second));
-    held.push_back(job);
-    job.disabled = true;
-  }
-  steps->push_back({held.empty() ? "the jobs" : "the jobs, with the held ones disabled",
-                    state::RestoreJobs{std::move(jobs)}});
-  steps->insert(steps->end(), holds.begin(), holds.end());
-  if (!held.empty()) steps->push_back({"the held jobs", state::RestoreJobs{std::move(held)}});
 }
 
 // Each job is taken out of `waiting` before its parents are visited, so a cycle ends.
@@ -163,7 +136,7 @@ Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::
   if (is_job_rows_key(from)) return read_job_rows(state, from, limit_bytes);
   // Covers the computed fields that a job carries on the wire.
   constexpr std::size_t kJobOverheadBytes = 256;
-  rpc::ObjectPage page{.has_restrictions = true};
+  rpc::ObjectPage page;
   std::size_t size_bytes = 0;
   const auto add = [&](std::string_view key, std::string_view value) {
     if (size_bytes >= limit_bytes) {
@@ -185,16 +158,14 @@ Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::
 
 StateDiff compare_states(std::string fenced_server, const rpc::ObjectPage& fenced,
                          const rpc::ObjectPage& cluster) {
-  StateDiff diff{std::move(fenced_server), fenced.has_only_jobs || cluster.has_only_jobs};
-  diff.has_restrictions = fenced.has_restrictions && cluster.has_restrictions;
+  StateDiff diff{std::move(fenced_server)};
   const auto add = [&diff](const auto& rows, const auto& other_rows, auto side) {
     for (const auto& [key, value] : rows) {
       const state::RowKind* kind = state::find_object_kind(key);
-      if (kind == nullptr || (!diff.has_restrictions && state::find_row_kind(key) == nullptr))
-        continue;
-      if (diff.has_only_jobs && !is_job(*kind)) continue;
+      if (kind == nullptr) continue;
       const auto other = other_rows.find(key);
-      if (other != other_rows.end() && is_same_object(diff, *kind, value, other->second)) continue;
+      if (other != other_rows.end() && kind->content(value) == kind->content(other->second))
+        continue;
       Difference& difference = diff.differences[state::object_id(key)];
       difference.kind = kind;
       difference.name = key.substr(kind->prefix.size());
@@ -225,12 +196,8 @@ Result<std::vector<MergeStep>> plan_merge(const StateDiff& diff,
       steps.push_back(copy_step(id, *found));
     }
   }
-  DK_ASSIGN(auto ordered, order_jobs(diff, std::move(jobs)));
-  if (!diff.job_rows.empty()) {
-    add_restore_steps(diff, ordered, &steps);
-  } else if (!ordered.empty()) {
-    add_job_steps(diff, std::move(ordered), &steps);
-  }
+  DK_ASSIGN(const auto ordered, order_jobs(diff, std::move(jobs)));
+  if (!ordered.empty()) add_restore_steps(diff, ordered, &steps);
   if (last) steps.push_back(std::move(*last));
   return steps;
 }
@@ -247,14 +214,12 @@ std::string to_json(const StateDiff& diff) {
         listing.shown.push_back(difference_fields(difference));
     }
   }
-  json::object object{
-      {"server", diff.fenced_server}, {"total", jobs.total}, {"jobs", std::move(jobs.shown)}};
-  if (!diff.has_only_jobs) {
-    object["objects_total"] = objects.total;
-    object["objects"] = std::move(objects.shown);
-    object["includes_holds"] = diff.has_restrictions;
-  }
-  return json::serialize(object);
+  return json::serialize(json::object{{"server", diff.fenced_server},
+                                      {"total", jobs.total},
+                                      {"jobs", std::move(jobs.shown)},
+                                      {"objects_total", objects.total},
+                                      {"objects", std::move(objects.shown)},
+                                      {"includes_holds", true}});
 }
 
 }  // namespace dkron::recover

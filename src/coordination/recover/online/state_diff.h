@@ -29,10 +29,8 @@ struct Difference {
 
 struct StateDiff {
   std::string fenced_server;
-  bool has_only_jobs = false;                       // One side cannot list anything else.
   std::map<std::string, Difference> differences{};  // By state::object_id().
-  bool has_restrictions = false;                    // Both sides list them.
-  JobRows job_rows{};  // Of the fenced side's jobs that are to be merged, if it lists them.
+  JobRows job_rows{};  // Of the fenced side's jobs that are to be merged.
 };
 
 // The objects from the key `from` on. Blocks on the disk.

@@ -26,8 +26,7 @@ DiffRow secret_row(std::int64_t changed_at, const std::string& ciphertext) {
 }
 
 StateDiff diff_of(std::initializer_list<DiffRow> fenced, std::initializer_list<DiffRow> cluster) {
-  return compare_states("s1", {.rows = fenced, .has_restrictions = true},
-                        {.rows = cluster, .has_restrictions = true});
+  return compare_states("s1", {.rows = fenced}, {.rows = cluster});
 }
 
 TEST(StateDiff, ignores_revisions_and_key_rotations) {
@@ -46,25 +45,13 @@ TEST(StateDiff, names_the_side_and_the_fields_but_no_secret) {
   EXPECT_EQ(text.find("hidden"), std::string::npos);
 }
 
-TEST(StateDiff, says_nothing_about_objects_that_an_older_server_cannot_list) {
-  const StateDiff diff = compare_states("s1", {.has_only_jobs = true}, {{secret_row(1, "x")}});
-  EXPECT_EQ(to_json(diff), R"({"server":"s1","total":0,"jobs":[]})");
-}
-
-TEST(StateDiff, says_that_an_older_server_cannot_list_holds) {
-  const StateDiff diff =
-      compare_states("s1", {}, {.rows = {{"~holds/a", ""}}, .has_restrictions = true});
-  EXPECT_TRUE(diff.differences.empty());
-  EXPECT_THAT(to_json(diff), testing::HasSubstr(R"("includes_holds":false)"));
-}
-
-TEST(StateDiff, a_merged_job_cannot_run_before_it_has_its_hold) {
+TEST(StateDiff, a_merged_job_brings_its_hold_and_comes_before_the_pause) {
   const StateDiff diff = diff_of({job_row("a"), {"~holds/a", ""}, {"~pauses/submissions", ""}}, {});
-  const auto steps = plan_merge(diff, {"pauses/submissions", "jobs/a"}).value();
-  ASSERT_EQ(steps.size(), 4U);
-  EXPECT_TRUE(std::get<state::RestoreJobs>(steps[0].request).jobs.at(0).disabled);
-  EXPECT_EQ(steps[1].what, "holds/a");
-  EXPECT_FALSE(std::get<state::RestoreJobs>(steps[2].request).jobs.at(0).disabled);
+  const auto steps = plan_merge(diff, {"pauses/submissions", "jobs/a", "holds/a"}).value();
+  EXPECT_THAT(steps | std::views::transform(&MergeStep::what) |
+                  std::views::filter([](const auto& what) { return !what.empty(); }) |
+                  std::ranges::to<std::vector>(),
+              testing::ElementsAre("the jobs", "pauses/submissions"));
   EXPECT_EQ(plan_merge(diff, {"holds/a"}).error().code, ErrorCode::InvalidArgument);
 }
 

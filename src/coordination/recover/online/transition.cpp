@@ -31,7 +31,7 @@ Result<void> recover_from_own_data(const rpc::RecoveryOrder& request, const Path
 
 Transition transition_for(const rpc::Standing& own, const rpc::Standing& later, Instant now) {
   Fence fence{later.latest_epoch(), now, later.servers, own.address};
-  // A server of release 0.1.0, or one that has just joined, lists no servers.
+  // A server that has just joined lists no servers.
   if (fence.servers.empty() && later.fenced_by == 0)
     fence.servers = {{0, later.node_name, later.address, true}};
   if (later.resets_asker) return Reset{later.gossip_address, fence};

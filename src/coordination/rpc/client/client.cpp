@@ -7,7 +7,6 @@
 #include "coordination/rpc/client/client_run.h"
 #include "coordination/rpc/client/job_writes.h"
 #include "coordination/rpc/client/recovery_client.h"
-#include "coordination/rpc/client/version_1_writes.h"
 #include "coordination/rpc/dispatch/dispatcher.h"
 #include "coordination/rpc/grpc_setup.h"
 #include "coordination/rpc/metadata.h"
@@ -381,11 +380,10 @@ class GrpcClient final : public Client {
     message.set_payload(write.payload);
     call<cluster::SubmitResponse>(
         address, {Service::Cluster, "Submit"}, std::move(message),
-        [this, address, write, done = std::move(done)](const Result<void>& result,
-                                                       const cluster::SubmitResponse& answer) {
-          if (result) return done(answer.payload());
-          if (result.error().code != ErrorCode::Unsupported) return done(fail(result.error()));
-          submit_as_version_1(address, write, done);
+        [done = std::move(done)](const Result<void>& result,
+                                 const cluster::SubmitResponse& answer) {
+          if (!result) return done(fail(result.error()));
+          done(answer.payload());
         },
         metadata_of(write.options));
   }
@@ -439,25 +437,6 @@ class GrpcClient final : public Client {
           done(answer.count());
         },
         metadata_of({.proof = request.options.proof}));
-  }
-
-  // The server does not know Submit, so it has done nothing.
-  void submit_as_version_1(const std::string& address, const state::Write& write,
-                           const state::OnWritten& done) {
-    auto request = to_version_1_request(write);
-    if (!request) {
-      return done(fail(ErrorCode::Conflict,
-                       "the leader is too old for this request; upgrade it and try again"));
-    }
-    start_unary(core_,
-                {address,
-                 {Service::Cluster, request->method},
-                 std::move(request->message),
-                 std::make_unique<Empty>(),
-                 forwards_ ? Metadata{{kForwardedKey, "1"}} : Metadata()},
-                [done](const Result<void>& result, const google::protobuf::Message&) {
-                  done(result ? Result<std::string>() : fail(result.error()));
-                });
   }
 
   static Metadata metadata_of(const state::WriteOptions& options) {

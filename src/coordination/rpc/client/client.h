@@ -99,7 +99,7 @@ class Client : public RunClient {
   void submit(const std::string& address, R request, state::OnResponseTo<R> done) {
     send(address, std::move(request), state::expect_response(std::move(done)));
   }
-  // Implements submit(), with the RPC that every release expects for the request. Waiting for a run
+  // Implements submit(), with the RPC that a server expects for the request. Waiting for a run
   // and restoring a snapshot have no deadline.
   virtual void send(const std::string& address, state::Request request, state::OnResponse done) = 0;
 
@@ -110,7 +110,6 @@ class Client : public RunClient {
   using OnConfiguration = std::function<void(Result<RaftConfiguration>)>;
   virtual void raft_configuration(const std::string& address, OnConfiguration done) = 0;
   virtual void remove_peer(const std::string& address, std::string id, bool force, OnDone done) = 0;
-  // Unsupported from a leader of release 0.1.0.
   virtual void request_leave(const std::string& address, std::string node_name, OnDone done) = 0;
   virtual void force_leave(const std::string& address, std::string node_name, bool force,
                            OnDone done) = 0;

@@ -5,9 +5,6 @@
 #include <utility>
 
 #include "coordination/rpc/standing.h"
-#include "domain/model/rows.h"
-#include "domain/model/wire.h"
-#include "storage/store/keys.h"
 
 namespace dkron::rpc {
 namespace {
@@ -51,18 +48,14 @@ class GrpcRecoveryClient final : public RecoveryClient {
 
   void list_objects(const std::string& address, std::string from, OnObjectPage done) override {
     const auto read = [](const v1::ListObjectsResponse& response) {
-      ObjectPage page{.next = response.next(), .has_restrictions = response.has_restrictions()};
+      ObjectPage page{.next = response.next()};
       for (const auto& row : response.rows()) page.rows[row.key()] = row.value();
       return page;
     };
     v1::ListObjectsRequest request;
-    request.set_from(from);
-    auto on_page = [this, address, from, done = std::move(done)](Result<ObjectPage> page) {
-      if (page || page.error().code != ErrorCode::Unsupported) return done(std::move(page));
-      list_jobs(address, from.starts_with("j/") ? from.substr(2) : "", done);
-    };
+    request.set_from(std::move(from));
     call<v1::ListObjectsResponse>(address, "ListObjects", std::move(request), Client::kCallLimit,
-                                  read, std::move(on_page));
+                                  read, std::move(done));
   }
 
   void rejoin(const std::string& address, std::string node_name, OnDone done) override {
@@ -74,22 +67,6 @@ class GrpcRecoveryClient final : public RecoveryClient {
 
  private:
   static Result<void> nothing(const google::protobuf::Empty&) { return {}; }
-
-  void list_jobs(const std::string& address, std::string first_name, OnObjectPage done) {
-    const auto read = [](const v1::ListJobsResponse& response) {
-      ObjectPage page{.has_only_jobs = true};
-      if (!response.next().empty()) page.next = store::keys::definition(response.next());
-      for (const auto& job : response.jobs()) {
-        page.rows[store::keys::definition(job.name())] =
-            model::to_definition(model::from_wire(job)).SerializeAsString();
-      }
-      return page;
-    };
-    v1::ListJobsRequest request;
-    request.set_from(std::move(first_name));
-    call<v1::ListJobsResponse>(address, "ListJobs", std::move(request), Client::kCallLimit, read,
-                               std::move(done));
-  }
 
   template <class Response, class Request, class Read, class Done>
   void call(const std::string& address, const char* method, Request request, Duration timeout,

@@ -9,7 +9,6 @@
 #include <exception>
 
 #include "cluster.pb.h"
-#include "coordination/rpc/client/version_1_writes.h"
 #include "coordination/rpc/metadata.h"
 #include "coordination/rpc/run_messages.h"
 #include "coordination/rpc/server/handler_support.h"
@@ -472,24 +471,6 @@ void Handlers::submit(const CallPtr& call, const ByteBuffer& bytes) const {
       call->reply(response);
     });
   });
-}
-
-void Handlers::submit_version_1(const CallPtr& call, state::Write write) const {
-  on_loop(call, [call, write = std::move(write)](ServerService& server) {
-    server.control(call->info().is_forwarded).submit(write, [call](const auto& payload) {
-      payload ? call->reply(Empty()) : call->fail(payload.error());
-    });
-  });
-}
-
-void Handlers::set_paused(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<cluster::SetPausedRequest>(call, bytes);
-  if (request) submit_version_1(call, to_write(*request));
-}
-
-void Handlers::change_calendar(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<cluster::ChangeCalendarRequest>(call, bytes);
-  if (request) submit_version_1(call, to_write(*request));
 }
 
 void Handlers::restore(const CallPtr& call, const ByteBuffer& bytes) const {

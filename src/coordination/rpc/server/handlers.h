@@ -41,7 +41,6 @@ class Handlers {
   void adopt(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void request_leave(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void submit(const CallPtr& call, const grpc::ByteBuffer& request) const;
-  void set_paused(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void force_leave(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void read_index(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void standing(const CallPtr& call, const grpc::ByteBuffer& request) const;
@@ -51,7 +50,6 @@ class Handlers {
   void transfer_leadership(const CallPtr& call, const grpc::ByteBuffer& request) const;
 
   void cancel_runs(const CallPtr& call, const grpc::ByteBuffer& request) const;
-  void change_calendar(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void stop_run(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void read_output(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void find_unwanted(const CallPtr& call, const grpc::ByteBuffer& request) const;
@@ -63,7 +61,6 @@ class Handlers {
   void inspect(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void recover(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void list_objects(const CallPtr& call, const grpc::ByteBuffer& request) const;
-  void list_jobs(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void rejoin(const CallPtr& call, const grpc::ByteBuffer& request) const;
 
   // acl_handlers.cpp
@@ -105,8 +102,6 @@ class Handlers {
   void on_acl(const CallPtr& call, AclWork work) const;
   // Like on_loop(), once `check` has passed on the stored jobs. A null `check` always passes.
   void after_check(const CallPtr& call, ServerService::StoreCheck check, Work work) const;
-  // For the methods of version_1_writes.h, which respond with an empty message.
-  void submit_version_1(const CallPtr& call, state::Write write) const;
 
   Post post_;
   bool is_server_;

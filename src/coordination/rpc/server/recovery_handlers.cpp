@@ -4,9 +4,6 @@
 #include "coordination/rpc/server/handler_support.h"
 #include "coordination/rpc/server/handlers.h"
 #include "coordination/rpc/standing.h"
-#include "domain/model/rows.h"
-#include "domain/model/wire.h"
-#include "storage/store/keys.h"
 
 namespace dkron::rpc {
 
@@ -59,26 +56,7 @@ void Handlers::list_objects(const CallPtr& call, const grpc::ByteBuffer& request
         row.set_value(value);
       }
       response.set_next(page->next);
-      response.set_has_restrictions(page->has_restrictions);
-      call->reply(response);
-    });
-  });
-}
-
-// Only release 1.0.0 calls it.
-void Handlers::list_jobs(const CallPtr& call, const grpc::ByteBuffer& request) const {
-  const auto message = parse<v1::ListJobsRequest>(call, request);
-  if (!message) return;
-  on_recovery(call, [call, from = message->from()](RecoveryService& service) {
-    service.list_objects(store::keys::definition(from), [call](const Result<ObjectPage>& page) {
-      if (!page) return call->fail(page.error());
-      v1::ListJobsResponse response;
-      for (const auto& [key, value] : page->rows) {
-        store::JobDefinition definition;
-        if (key.starts_with("j/") && definition.ParseFromString(value))
-          model::to_wire(model::to_job(definition, {}), response.add_jobs());
-      }
-      if (page->next.starts_with("j/")) response.set_next(page->next.substr(2));
+      response.set_has_restrictions(true);
       call->reply(response);
     });
   });

@@ -114,10 +114,9 @@ Result<BackupSurvey> ChainKeeper::survey(Repository& repository) {
     segments_.end();
     return fail(ErrorCode::Canceled, "this server no longer leads");
   }
-  if (id_.tenure != 0 && !folder.lineages.contains(id_.tenure))
+  if (!folder.lineages.contains(id_.tenure))
     DK_TRY(write_lineage(repository, id_.lineage_file(), lineage));
-  if (id_.tenure != 0 && !writers.contains(id_))
-    DK_TRY(write_lineage(repository, id_.announcement(), lineage));
+  if (!writers.contains(id_)) DK_TRY(write_lineage(repository, id_.announcement(), lineage));
 
   BackupSurvey found{timeline_of(repository, folder, lineage), {}, std::move(writers)};
   DK_ASSIGN(found.others, timelines_in(repository, folder));

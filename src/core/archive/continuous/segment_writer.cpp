@@ -10,7 +10,9 @@
 namespace dkron::archive {
 
 SegmentWriter::SegmentWriter(const BackupSource& source, const WriterId& id)
-    : source_(source), id_(id), progress_{{.time = source.clock.wall()}, source.clock.steady()} {}
+    : source_(source), id_(id), progress_{{.time = source.clock.wall()}, source.clock.steady()} {
+  DK_ASSERT(id.tenure != 0);  // That would be format 1, which is only read.
+}
 
 SegmentWriter::Progress SegmentWriter::progress() const {
   const std::lock_guard lock(progress_mutex_);
@@ -43,7 +45,7 @@ Result<void> SegmentWriter::upload_all(Repository& repository) {
 // Before any other file, because a reader cannot place the files of a writer without its lineage.
 Result<void> SegmentWriter::announce(Repository& repository) {
   const std::array names{id_.lineage_file(), id_.announcement()};
-  for (; id_.tenure != 0 && lineage_copies_ < names.size(); ++lineage_copies_) {
+  for (; lineage_copies_ < names.size(); ++lineage_copies_) {
     DK_ASSIGN(const auto lineage, source_.store.read(state::Lineage::read));
     if (lineage.current().id() != id_.tenure)
       return fail(ErrorCode::Canceled, "this server no longer leads");
@@ -68,7 +70,7 @@ Result<LogPosition> SegmentWriter::find_start(Repository& repository) const {
   }
   // Files of format 1 do not say whose they are.
   const bool is_foreign = !source_.entries.after(start.index, 0).follows(start);
-  return is_foreign && id_.tenure != 0 ? LogPosition() : start;
+  return is_foreign ? LogPosition() : start;
 }
 
 // A file that reached into the next tenure would look like that of a copy. The lineage is read

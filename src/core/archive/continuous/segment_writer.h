@@ -1,8 +1,7 @@
 // SegmentWriter: appends the entries of one tenure to the continuous backup.
 //
 // All its files have the tenure in their names, so it replaces nothing, and no other writer can get
-// in its way. The tenure 0 writes format 1, for clusters that may still have servers of release
-// 1.1.0. Thread-safe; only upload() blocks.
+// in its way. Thread-safe; only upload() blocks.
 #pragma once
 
 #include <atomic>
@@ -27,7 +26,7 @@ class SegmentWriter {
  public:
   static constexpr Duration kIdleMarkInterval = seconds(30);
 
-  // The state must have recorded the tenure, unless that is 0.
+  // The state must have recorded the tenure.
   SegmentWriter(const BackupSource& source, const WriterId& id);
 
   // Uploads all entries that the backup lacks.

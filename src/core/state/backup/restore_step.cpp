@@ -1,7 +1,5 @@
 #include "core/state/backup/restore_step.h"
 
-#include "core/state/access/access_rows.h"
-#include "core/state/secrets/secret_rows.h"
 #include "storage/store/keys.h"
 #include "storage/store/row_bytes.h"
 
@@ -18,8 +16,6 @@ Requirement requirement_of(const RestoreStep& step) {
         cluster.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
       highest.raise_to({cluster_version_of(cluster), "restoring this snapshot"});
     }
-    if (key.starts_with(kAccessRows) || key.starts_with(kSecretRows))
-      highest.raise_to({5, "restoring this snapshot"});
   }
   return highest;
 }

@@ -24,7 +24,6 @@ namespace {
 
 using RestoredJobPlan = store::RestoreObjectsCommand::JobPlan;
 
-constexpr ClusterVersion kRestoredTimerVersion = 11;
 
 // Nothing has checked that the uploaded rows fit together.
 Result<FoundJob> get_uploaded_job(const store::Reader& snapshot, const std::string& name) {
@@ -85,10 +84,9 @@ Result<RestoredJobPlan> plan_restored_job(const PrepareContext& context, const F
   DK_TRY(read_days(context.reader, &job));
   DK_ASSIGN(const auto current, find_job(context.reader, job.name));
   if (current) job.last_instant = std::max(job.last_instant, current->last_instant);
-  DK_ASSIGN(const auto cluster, read_cluster(context.reader));
   RestoredJobPlan plan;
-  DK_ASSIGN(*plan.mutable_save(), plan_save(job, current ? &*current : nullptr, context.server_zone,
-                                            context.now, cluster_version_of(cluster)));
+  DK_ASSIGN(*plan.mutable_save(),
+            plan_save(job, current ? &*current : nullptr, context.server_zone, context.now));
   // The rest of the definition is already in the log.
   store::JobDefinition& stamp = *plan.mutable_save()->mutable_definition();
   stamp.Clear();
@@ -102,8 +100,7 @@ Result<RestoredJobPlan> plan_restored_job(const PrepareContext& context, const F
   DK_ASSIGN(const auto schedule, model::parse_schedule(job, context.server_zone));
   using enum cron::Schedule::Kind;
   const bool sets_timer =
-      current && cluster_version_of(cluster) >= kRestoredTimerVersion &&
-      (!current->has_same_schedule(job) || current->disabled || current->is_child()) &&
+      current && (!current->has_same_schedule(job) || current->disabled || current->is_child()) &&
       (schedule.kind() == At || schedule.kind() == After);
   if (sets_timer)
     job.last_instant = std::max(job.last_instant, model::get_time(plan.save().overdue().last()));

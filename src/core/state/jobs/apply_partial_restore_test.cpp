@@ -223,8 +223,10 @@ TEST_F(RestoredObjects, a_time_that_was_queued_in_the_snapshot_is_undecided) {
   bench_.launch("q", 3);
   save();
   restore_all();
-  EXPECT_THAT(count_undecided(store_->reader(), at(kStart + 100), TimeZone::utc()).value().jobs,
-              testing::ElementsAre("q"));
+  const model::Job job = require_job(store_->reader(), "q").value();
+  EXPECT_THAT(
+      list_undecided(store_->reader(), job, Instant(), at(kStart + 100), TimeZone::utc()).value(),
+      testing::Not(testing::IsEmpty()));
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
 }
 
 Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* stored,
-                                       const TimeZone& zone, Instant now, ClusterVersion version) {
+                                       const TimeZone& zone, Instant now) {
   store::SetJobCommand command;
   Result<cron::Schedule> before = fail(ErrorCode::NotFound, "the job is new");
   if (stored != nullptr) {
@@ -97,12 +97,10 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
       decided = std::max(
           decided, move_decided_time(model::to_definition(*stored), command.definition(), newest,
                                      decided_until ? Instant() : stored->decided_until, now));
-      if (version >= kMovedTimesVersion && !next.is_zero() && next <= decided)
-        next = schedule->next_after(decided);
+      if (!next.is_zero() && next <= decided) next = schedule->next_after(decided);
     }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
-    if (version >= kOwedVersion && job->disabled && stored != nullptr &&
-        !stored->disabled_reason.empty())
+    if (job->disabled && stored != nullptr && !stored->disabled_reason.empty())
       plan_disabled_times(*job, *schedule, decided, now, &command);
   }
   command.set_calendars_revision(job->calendars_revision);

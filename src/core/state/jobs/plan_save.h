@@ -13,7 +13,6 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
 
 // `stored` is null for a new job. Both jobs have the days of their calendars.
 Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* stored,
-                                       const TimeZone& zone, Instant now,
-                                       ClusterVersion version = kMaxClusterVersion);
+                                       const TimeZone& zone, Instant now);
 
 }  // namespace dkron::state

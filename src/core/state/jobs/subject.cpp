@@ -63,7 +63,7 @@ Result<void> check_definition(InvariantCheck& check, const FoundJob& job) {
   check.expect(job.state.uid() <= check.cluster.last_uid(), "its uid can be assigned again");
   if (check.is_live && cluster_version_of(check.cluster) < kMaxClusterVersion) {
     const Requirement needed = requirement_to_save(model::to_job(job.definition, job.state));
-    check.expect(needed.version <= cluster_version_of(check.cluster),
+    check.expect(needed.is_met_at(cluster_version_of(check.cluster)),
                  "the cluster version does not allow " + needed.feature);
   }
   for (const std::string& name : job.state.dependent_jobs()) {

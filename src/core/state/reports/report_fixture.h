@@ -1,6 +1,7 @@
 // A test fixture for a takeover, and for what the old site then reports.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -97,7 +98,16 @@ class ReportFixture : public LateFixture {
     EXPECT_TRUE(answer.ParseFromString(submit(Kind::DismissTimes, command)));
     return answer.count();
   }
-  UndecidedCensus census() { return count_undecided(reader(), later_, TimeZone::utc()).value(); }
+  std::uint64_t undecided_times() {
+    const model::Job job = require_job(reader(), job_.name()).value();
+    std::uint64_t times = 0;
+    for (const UndecidedRange& range :
+         list_undecided(reader(), job, Instant(), std::max(later_, job.last_instant),
+                        TimeZone::utc())
+             .value())
+      times += range.count;
+    return times;
+  }
   bool awaits_reports() { return awaits_run_reports(reader()).value(); }
 
   const Instant later_ = at(kStart + 20'000);

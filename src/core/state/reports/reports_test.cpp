@@ -22,7 +22,7 @@ TEST_F(RunReports, reported_times_are_not_launched_again_and_count_once) {
   bench_.resume(30);
   EXPECT_FALSE(bench_.launch("a", 22).launched());
   EXPECT_TRUE(bench_.launch("a", 23).launched());
-  EXPECT_EQ(census().times, 0U);
+  EXPECT_EQ(undecided_times(), 0U);
 }
 
 TEST_F(RunReports, a_resume_without_reports_bars_the_times_of_the_pause_but_no_manual_run) {
@@ -91,7 +91,7 @@ TEST_F(RunReports, complete_reports_leave_only_what_was_launched_in_doubt) {
   const auto owed = bench_.state("a").owed();
   EXPECT_EQ(std::tuple(owed.failed_times(), owed.uncertain_times(), owed.missed_times()),
             std::tuple(1U, 1U, 1U));
-  EXPECT_EQ(census().times, 1U);
+  EXPECT_EQ(undecided_times(), 1U);
 }
 
 TEST_F(RunReports, only_a_failure_that_the_old_site_could_have_seen_is_in_doubt) {
@@ -114,9 +114,9 @@ TEST_F(RunReports, a_success_replaces_its_lost_record) {
   end(End::Success);
   take_over();
   end(End::Lost);
-  EXPECT_EQ(census().times, 1U);
+  EXPECT_EQ(undecided_times(), 1U);
   report();
-  EXPECT_EQ(census().times, 0U);
+  EXPECT_EQ(undecided_times(), 0U);
   EXPECT_EQ(bench_.state("a").status(), "success");
   EXPECT_EQ(bench_.state("a").error_count(), 0);
 }
@@ -125,9 +125,9 @@ TEST_F(RunReports, a_node_decides_a_lost_time_whose_execution_is_gone) {
   launch(10);
   end(End::Lost);
   succeed(20, 150);
-  EXPECT_EQ(census().times, 1U);
+  EXPECT_EQ(undecided_times(), 1U);
   report_journal({success_at(10)});
-  EXPECT_EQ(census().times, 0U);
+  EXPECT_EQ(undecided_times(), 0U);
 }
 
 TEST_F(RunReports, a_retry_of_the_old_site_ends_the_run) {
@@ -196,7 +196,7 @@ TEST_F(RunReports, a_report_covers_more_than_the_ledger_and_the_executions_keep)
   take_over();
   lose_record(20, 1'320);
   report();
-  EXPECT_EQ(census().times, 1U) << "the last run is not known to have started";
+  EXPECT_EQ(undecided_times(), 1U) << "the last run is not known to have started";
 }
 
 TEST_F(RunReports, a_node_reports_again_while_it_runs_something_unknown) {
@@ -206,11 +206,11 @@ TEST_F(RunReports, a_node_reports_again_while_it_runs_something_unknown) {
   of_other_job.job = checksum64("lost");
   const model::KnownRun running{{uid(), group_at(21), 1}, checksum64("a"), at(kStart + 21)};
   report_journal({success_at(20), running, of_other_job});
-  EXPECT_EQ(census().times, 2U);
+  EXPECT_EQ(undecided_times(), 2U);
   EXPECT_FALSE(has_node_reported(reader(), "n1").value());
   report_journal({success_at(20), success_at(21)});
   EXPECT_TRUE(has_node_reported(reader(), "n1").value());
-  EXPECT_EQ(census().times, 1U);
+  EXPECT_EQ(undecided_times(), 1U);
   EXPECT_EQ(bench_.state("a").success_count(), 2);
   EXPECT_EQ(bench_.count("f/"), 0U) << "no child follows";
 }
@@ -228,15 +228,23 @@ TEST_F(RunReports, only_the_newest_reported_times_are_kept) {
 TEST_F(RunReports, a_dismissal_covers_only_what_is_undecided_in_its_range) {
   lose_record(10, 19);
   launch(20);
+  const auto settle_all = [this] {
+    store::SettleTimesCommand command;
+    for (auto& mark :
+         list_messages<store::UncertainTimes>(reader(), std::string(kUncertainTimesRows)).value())
+      *command.add_jobs() = std::move(mark);
+    return command;
+  };
   EXPECT_EQ(dismiss(12, 14), 3U);
-  EXPECT_EQ(census().times, 7U);
+  EXPECT_EQ(undecided_times(), 7U);
   EXPECT_EQ(dismiss(0, 99), 7U);
-  const store::SettleTimesCommand outdated = census().settled;
+  const store::SettleTimesCommand outdated = settle_all();
   end(End::Lost);
   bench_.apply(Kind::SettleTimes, outdated);
-  EXPECT_EQ(census().times, 1U);
+  EXPECT_EQ(bench_.count(kUncertainTimesRows), 1U);
+  EXPECT_EQ(undecided_times(), 1U);
   EXPECT_EQ(dismiss(0, 99), 1U);
-  bench_.apply(Kind::SettleTimes, census().settled);
+  bench_.apply(Kind::SettleTimes, settle_all());
   EXPECT_EQ(bench_.count(kUncertainTimesRows), 0U);
 }
 
@@ -248,10 +256,10 @@ TEST_F(RunReports, undecided_times_outlast_a_full_ledger_and_a_new_schedule) {
   *edit.mutable_definition() = job_;
   model::set_time(edit.mutable_now(), later_);
   bench_.apply(Kind::SetJob, edit);
-  EXPECT_EQ(census().times, 10U);
+  EXPECT_EQ(undecided_times(), 10U);
   EXPECT_EQ(dismiss(12, 14), 0U);
   EXPECT_EQ(dismiss(10, 19), 10U);
-  EXPECT_EQ(census().times, 0U);
+  EXPECT_EQ(undecided_times(), 0U);
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/machine.h"
-#include "core/state/owed/owed_rows.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -72,30 +71,6 @@ struct UndecidedSearch {
   }
 };
 
-Result<void> add_to_census(const store::Reader& reader, const store::UncertainTimes& mark,
-                           Instant now, const TimeZone& server_zone, UndecidedCensus* census) {
-  DK_ASSIGN(const auto job, find_job(reader, mark.uid()));
-  if (!job) return {};
-  // A ledger row may have grown from an earlier one.
-  DK_ASSIGN(const auto row, find_outcome(reader, mark.uid(), model::get_time(mark.first())));
-  DK_ASSIGN(const auto ranges,
-            list_undecided(reader, *job, model::get_time(row ? row->first() : mark.first()),
-                           std::max(now, job->last_instant), server_zone));
-  if (ranges.empty()) {
-    // The run of a backfill may yet fail to start, and a reported time may not have its row yet.
-    DK_ASSIGN(const auto backfill, find_backfill(reader, mark.uid()));
-    if ((!backfill || running_of(*backfill) == 0) &&
-        (job->next.is_zero() || model::get_time(mark.first()) < job->next))
-      *census->settled.add_jobs() = mark;
-    return {};
-  }
-  if (census->jobs.empty() || ranges.front().first < census->first)
-    census->first = ranges.front().first;
-  census->jobs.push_back(job->name);
-  for (const UndecidedRange& range : ranges) census->times += range.count;
-  return {};
-}
-
 }  // namespace
 
 Result<std::vector<UndecidedRange>> list_undecided(const store::Reader& reader,
@@ -116,25 +91,6 @@ Result<std::vector<UndecidedRange>> list_undecided(const store::Reader& reader,
       }));
   std::ranges::reverse(ranges);
   return ranges;
-}
-
-Result<UndecidedCensus> count_undecided(const store::Reader& reader, Instant now,
-                                        const TimeZone& server_zone) {
-  std::vector<store::UncertainTimes> marks;
-  DK_TRY(scan_prefix<store::UncertainTimes>(
-      reader, std::string(kUncertainTimesRows), [&marks](auto, const store::UncertainTimes& mark) {
-        marks.push_back(mark);
-        return marks.size() <= UndecidedCensus::kExaminedJobsLimit;
-      }));
-  DK_ASSIGN(const auto cluster, read_cluster(reader));
-  UndecidedCensus census{.are_owed = cluster_version_of(cluster) >= kOwedVersion};
-  for (std::size_t index = 0; index < marks.size(); ++index) {
-    census.is_partial = index == UndecidedCensus::kExaminedJobsLimit ||
-                        census.jobs.size() == UndecidedCensus::kUndecidedJobsLimit;
-    if (census.is_partial) break;
-    DK_TRY(add_to_census(reader, marks[index], now, server_zone, &census));
-  }
-  return census;
 }
 
 }  // namespace dkron::state

@@ -3,12 +3,10 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "domain/model/jobs/job.h"
 #include "lib/base/time_zone.h"
-#include "reports.pb.h"
 #include "storage/store/store.h"
 
 namespace dkron::state {
@@ -25,19 +23,5 @@ struct UndecidedRange {
 Result<std::vector<UndecidedRange>> list_undecided(const store::Reader& reader,
                                                    const model::Job& job, Instant from, Instant to,
                                                    const TimeZone& server_zone);
-
-struct UndecidedCensus {
-  static constexpr std::size_t kUndecidedJobsLimit = 20;
-  static constexpr std::size_t kExaminedJobsLimit = 500;
-
-  std::vector<std::string> jobs{};
-  std::uint64_t times = 0;
-  Instant first{};                      // No undecided time of these jobs is older.
-  bool is_partial = false;              // A limit was reached.
-  bool are_owed = false;                // The cluster has a list of owed work.
-  store::SettleTimesCommand settled{};  // The jobs that no census needs to examine again.
-};
-Result<UndecidedCensus> count_undecided(const store::Reader& reader, Instant now,
-                                        const TimeZone& server_zone);
 
 }  // namespace dkron::state

@@ -87,8 +87,7 @@ std::vector<std::string> find_default_notices(const Job& job, const PipelineLook
     std::string notice = "the input " + input.first + " has another default in ";
     notice += lookups.is_shown(other->name) ? "job " + other->name : "a hidden job";
     notice += job.is_child() ? " above it" : " below it";
-    notices.push_back(
-        notice + "; from cluster version 11, each keeps its own unless a user gives the input");
+    notices.push_back(notice + "; each keeps its own unless a user gives the input");
   }
   return notices;
 }

@@ -171,8 +171,7 @@ Result<void> write_job_entries(JsonWriter& json, const JobAdviser::Context& cont
 
 Result<void> write_owed_summary(JsonWriter& json, OwedView& view, const TroubledJobs& jobs,
                                 const std::vector<OwedGroup>& groups, Instant now) {
-  DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
-  if (jobs.is_loading || state::cluster_version_of(cluster) < state::kOwedVersion) return {};
+  if (jobs.is_loading) return {};
   json.key("owed").begin_object().field("times", jobs.owed_times).field("jobs", jobs.owing.size());
   json.field_if_set("has_hidden_root", jobs.has_hidden_root);
   json.field("other_jobs", jobs.others).key("groups").begin_array();

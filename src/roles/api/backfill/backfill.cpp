@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "coordination/cluster/version_gate.h"
 #include "core/runner/backfill_gap.h"
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
@@ -307,13 +306,9 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
 
 Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto body, read_backfill_body(*exchange));
-  if (!body.request.from_step().empty()) {
-    DK_TRY(cluster::check_cluster_version(
-        {state::kPipelineGraphVersion, "a backfill that starts at a step"},
-        services.cluster.versions()));
-  } else if (!body.is_dry_run && !body.from_day && !body.to_day &&
-             !has_parent(services.index, exchange->parameter(0)) &&
-             !may_repeat_owed_steps(services, exchange->parameter(0), body.request)) {
+  if (body.request.from_step().empty() && !body.is_dry_run && !body.from_day && !body.to_day &&
+      !has_parent(services.index, exchange->parameter(0)) &&
+      !may_repeat_owed_steps(services, exchange->parameter(0), body.request)) {
     return submit_backfill(services, exchange, body.request, {});
   }
   const bool is_leader = services.control.is_leader();

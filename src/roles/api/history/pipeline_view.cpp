@@ -122,8 +122,7 @@ Result<store::PipelineRun> require_pipeline_run(const store::Reader& reader, con
   if (!found.is_child() && found.dependent_jobs.empty())
     return fail(ErrorCode::NotFound, "job " + job + " has neither parents nor dependent jobs");
   return fail(ErrorCode::NotFound, "job " + job + " has no pipeline run " +
-                                       go::quote(id.substr(0, 64)) +
-                                       "; the last 100 are kept, from cluster version 9 on");
+                                       go::quote(id.substr(0, 64)) + "; the last 100 are kept");
 }
 
 Result<PipelineView> PipelineView::read(const store::Reader& reader, const auth::Principal& caller,

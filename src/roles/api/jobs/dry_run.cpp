@@ -79,10 +79,8 @@ Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
                                  "/v1/calendars/" + auth::as_one_segment(exchange->parameter(0))}));
   return on_worker(services, exchange, [&services](const ExchangePtr& e) -> Reply {
     DK_ASSIGN(auto calendar, model::parse_calendar(e->request().body, services.clock.wall()));
-    const state::Requirement requirement = state::requirement_of(
-        state::to_write({e->parameter(0), std::move(calendar.days), "", calendar.recurrence}));
-    return on_loop(services, e, [&services, requirement, warnings = std::move(calendar.warnings)] {
-      return answer_dry_run(services, requirement, warnings);
+    return on_loop(services, e, [&services, warnings = std::move(calendar.warnings)] {
+      return answer_dry_run(services, state::requirement_of(state::Kind::SetCalendar), warnings);
     });
   });
 }

@@ -75,7 +75,7 @@ inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant l
   return false;
 }
 
-// What `attention=any` selected in release 1.1.0. Programs depend on it, so it never grows.
+// What `attention=unsuccessful` selects. Programs depend on it, so it never grows.
 inline bool is_unsuccessful(const state::JobSummary& job) {
   using enum Trouble;
   return has_trouble(job, AutoDisabled, {}) || has_trouble(job, Failing, {}) ||

@@ -5,7 +5,6 @@
 #include <array>
 #include <string>
 
-#include "coordination/cluster/version_gate.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
@@ -109,19 +108,12 @@ Reply list_owed(const Services& services, const ExchangePtr& exchange) {
   return Response::json(200, json.take());
 }
 
-// Below that version, an empty list would claim that nothing is undone.
-Reply continue_with_list(const Services& services, const ExchangePtr& exchange, Handler handler) {
-  DK_TRY(cluster::check_cluster_version({state::kOwedVersion, "the list of owed work"},
-                                        services.cluster.versions()));
-  return worker_handler(services, handler)(exchange);
-}
-
 }  // namespace
 
 RouteHandler owed_write_handler(const Services& services, Handler handler) {
   return [&services, handler](const ExchangePtr& exchange) {
     return after_catch_up(services, exchange, [&services, exchange, handler] {
-      return continue_with_list(services, exchange, handler);
+      return worker_handler(services, handler)(exchange);
     });
   };
 }
@@ -129,9 +121,7 @@ RouteHandler owed_write_handler(const Services& services, Handler handler) {
 void add_owed_list_route(Router& router, const Services& services) {
   add_route_across_jobs(router, services, net::Method::Get, "/v1/owed",
                         auth::on_some_jobs(auth::Capability::Read),
-                        [&services](const ExchangePtr& exchange) {
-                          return continue_with_list(services, exchange, list_owed);
-                        });
+                        worker_handler(services, list_owed));
 }
 
 }  // namespace dkron::api

@@ -2,7 +2,6 @@
 //
 // Each request is read on the main loop, planned on a worker thread, and then submitted. The right
 // to a step that the caller names is checked first, so that no error reveals whether it exists.
-#include "coordination/cluster/version_gate.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "lib/base/error_detail.h"
@@ -24,7 +23,6 @@ namespace {
 struct PipelineRequest {
   bool is_dry_run = false;
   state::ResumeRequest resume{};
-  state::Requirement requirement{};
   bool is_cancel = false;
 };
 
@@ -46,15 +44,13 @@ Result<PipelineRequest> read_resume_request(const Exchange& exchange) {
   DK_ASSIGN(const bool may_repeat, bool_field(fields, "include_may_have_run"));
   request.resume.set_include_may_have_run(may_repeat);
   DK_ASSIGN(*request.resume.mutable_from_step(), read_named_step(exchange, fields, "from"));
-  if (fields.contains("from"))
-    request.requirement = {state::kPipelineGraphVersion, "resuming from a step"};
   return request;
 }
 
 Result<PipelineRequest> read_mark_request(const Exchange& exchange) {
   DK_ASSIGN(const auto fields,
             read_body_fields(exchange.request(), {"step", "reason", "values", "dry_run"}));
-  PipelineRequest request{.requirement = {state::kPipelineGraphVersion, "marking a step"}};
+  PipelineRequest request;
   DK_ASSIGN(request.is_dry_run, bool_field(fields, "dry_run"));
   DK_ASSIGN(std::string step, read_named_step(exchange, fields, "step"));
   if (step.empty()) step = exchange.parameter(0);
@@ -65,8 +61,7 @@ Result<PipelineRequest> read_mark_request(const Exchange& exchange) {
 Result<PipelineRequest> read_cancel_request(const Exchange& exchange) {
   DK_ASSIGN(const auto fields, read_body_fields(exchange.request(), {"dry_run"}));
   DK_ASSIGN(const bool is_dry_run, bool_field(fields, "dry_run"));
-  return PipelineRequest{
-      is_dry_run, {}, {state::kPipelineGraphVersion, "canceling a pipeline run"}, true};
+  return PipelineRequest{.is_dry_run = is_dry_run, .is_cancel = true};
 }
 
 // For the audit log, which does not get the values.
@@ -91,8 +86,6 @@ Result<void> authorize_resume(const PipelineView& view, const state::ResumePlan&
 Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
     const PipelineView& view, const state::ResumeRequest& request, Instant now) {
   const store::PipelineRun& run = view.pipeline().run();
-  DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
-  const bool has_graphs = state::cluster_version_of(cluster) >= state::kPipelineGraphVersion;
   DK_ASSIGN(const auto plan, state::plan_resume(view.reader(), run, now, request));
   PipelineChange<store::ResumePipelineCommand> change{
       state::Kind::ResumePipeline, {}, plan.jobs, view.obstacles_in(plan)};
@@ -105,8 +98,7 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
     DK_TRY(check_mark_values(view, request, UnknownValues::Warn, &change.warnings));
   } else {
     DK_TRY(authorize_resume(view, plan));
-    // Version 9 cannot leave out the steps that may have run.
-    if (plan.jobs.empty() || (!has_graphs && !plan.uncertain.empty())) {
+    if (plan.jobs.empty()) {
       DK_ASSIGN(const auto root, state::read_message<store::JobState>(
                                      view.reader(), store::keys::state(run.root().uid())));
       return fail(
@@ -139,10 +131,8 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
                                 "case its steps run a second time");
   }
   change.command.mutable_jobs()->Add(plan.jobs.begin(), plan.jobs.end());
-  if (has_graphs) {
-    *change.command.mutable_request() = request;
-    change.command.set_revision(run.revision());
-  }
+  *change.command.mutable_request() = request;
+  change.command.set_revision(run.revision());
   return change;
 }
 
@@ -210,7 +200,6 @@ Reply change_pipeline(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto request, Read(*exchange));
   const auto proceed = [&services, exchange, request](const Result<void>& caught_up) -> Reply {
     if (!request.is_dry_run) DK_TRY(caught_up);
-    DK_TRY(cluster::check_cluster_version(request.requirement, services.cluster.versions()));
     return on_worker(services, exchange, [&services, request](const ExchangePtr& e) {
       return plan_and_submit<Plan>(services, e, request);
     });

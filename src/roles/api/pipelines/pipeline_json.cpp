@@ -224,9 +224,7 @@ Result<void> write_possible_actions(JsonWriter& json, const PipelineView& view,
   json.field("can_resume", !plan.jobs.empty()).field_if_set("can_resume_later", plan.is_at_limit);
   DK_ASSIGN(const bool is_doubtful, state::may_have_been_finished(view.reader(), run));
   json.field_if_set("may_have_been_finished", is_doubtful);
-  DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
-  json.field("can_cancel", state::is_running(run) && pipeline.can_cancel() &&
-                               state::cluster_version_of(cluster) >= state::kPipelineGraphVersion);
+  json.field("can_cancel", state::is_running(run) && pipeline.can_cancel());
   return {};
 }
 

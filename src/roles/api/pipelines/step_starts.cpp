@@ -146,9 +146,8 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
   StepStart start;
   DK_ASSIGN(const auto found, state::find_job_rows(reader, job));
   if (!found) return start;
-  DK_ASSIGN(const auto cluster, state::read_cluster(reader));
   state::ReplayedStep replayed;
-  if (!repeats.empty() && state::cluster_version_of(cluster) >= state::kPipelineGraphVersion) {
+  if (!repeats.empty()) {
     DK_ASSIGN(replayed, state::find_replayed_step(reader, found->definition, repeats));
   }
   DK_ASSIGN(const auto plan, state::plan_replay(reader, found->definition, replayed));

@@ -27,7 +27,6 @@ std::string pool_json(const store::Pool& pool, const state::PoolUsage& usage) {
   json.field("running", usage.running).field("waiting", usage.waiting);
   json.field("changed_at", model::get_time(pool.changed_at()));
   json.field("changed_by", pool.changed_by());
-  // Left out otherwise, so that an earlier release accepts the document during an upgrade.
   if (pool.has_pause()) {
     json.key("pause").begin_object().field("since", model::get_time(pool.pause().since()));
     json.field("by", pool.pause().by()).end();
@@ -115,7 +114,7 @@ Reply try_put_pool(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto pool, read_pool_request(*exchange));
   const state::Write write{state::Kind::SetPool, pool.SerializeAsString()};
   const auto answer = [&services, write](const std::vector<std::string>& warnings) {
-    return answer_dry_run(services, state::requirement_of(write), warnings);
+    return answer_dry_run(services, state::requirement_of(write.kind), warnings);
   };
   return review_pool(services, exchange, pool, answer);
 }

@@ -17,9 +17,9 @@ using cluster::KnownCode;
 // They describe a set-up, or something that an operator has chosen.
 constexpr auto kAdviceCodes = std::to_array<KnownCode>(
     {"alerts_off", "backup_off", "backup_only_local", "dkron4_servers", "even_voters",
-     "insecure_setting", "job_dir_unsafe", "jobs_loading", "mixed_versions", "node_limit_ignored",
-     "node_unregistered", "nodes_drained", "nodes_joining", "read_only", "recovery_kit_unsaved",
-     "rotation_unfinished", "site_holds_quorum", "standby_settings_differ", "tags_ignored"});
+     "insecure_setting", "job_dir_unsafe", "jobs_loading", "mixed_versions", "node_unregistered",
+     "nodes_drained", "nodes_joining", "read_only", "recovery_kit_unsaved", "rotation_unfinished",
+     "site_holds_quorum", "standby_settings_differ", "tags_ignored"});
 // Each of their jobs is a problem of its own.
 constexpr auto kSummaryCodes = std::to_array<KnownCode>(
     {"deadlines_at_risk", "deadlines_missed", "pipelines_failed", "times_undecided", "work_owed"});

@@ -221,15 +221,8 @@ void LeaderControl::make_set_commands(Jobs jobs, bool is_restore, const std::str
 Result<raft::Command> LeaderControl::make_set_command(const model::SharedJob& job,
                                                       const model::Job* stored, bool is_restore,
                                                       const std::string& by) const {
-  // The version matters only for an edit, which is planned on a worker thread.
-  state::ClusterVersion version = state::kMaxClusterVersion;
-  if (stored != nullptr && (job->jitter > Duration(0) || job->disabled)) {
-    DK_ASSIGN(
-        version,
-        state::read_cluster(services_.runner.store.reader()).transform(state::cluster_version_of));
-  }
   DK_ASSIGN(auto&& command, state::plan_save(job, stored, services_.runner.server_zone,
-                                             services_.runner.clock.wall(), version));
+                                             services_.runner.clock.wall()));
   command.mutable_definition()->set_changed_by(state::caller_text(by));
   command.set_is_restore(is_restore);
   if (is_restore) *command.mutable_restored() = model::to_restored(*job);

@@ -22,7 +22,6 @@ constexpr Duration kOverflowSummaryDelay = hours(1);
 }  // namespace
 
 struct Courier::Stored {
-  state::ClusterVersion version = 0;
   store::Outbox outbox;
   store::OutboxOverflow overflow;
   store::FailingDestinations failing;
@@ -35,8 +34,6 @@ Result<Courier::Stored> Courier::read_stored(const store::Reader& reader,
                                              const std::set<std::uint64_t>& ids, bool reads_all) {
   using state::read_message;
   Stored stored;
-  DK_ASSIGN(const auto cluster, read_message<store::ClusterState>(reader, store::keys::kCluster));
-  stored.version = state::cluster_version_of(cluster);
   DK_ASSIGN(stored.outbox, read_message<store::Outbox>(reader, state::kOutboxKey));
   DK_ASSIGN(stored.overflow, read_message<store::OutboxOverflow>(reader, state::kOverflowKey));
   DK_ASSIGN(stored.failing,
@@ -75,12 +72,6 @@ void Courier::on_settings_changed() {
 void Courier::on_change(const state::OutboxChanged& change) {
   if (!term_.is_active()) return;
   progress_->unread.insert(change.id);
-  wake_after(Duration(0));
-}
-
-void Courier::on_change(const state::ClusterVersionRaised&) {
-  if (!term_.is_active()) return;
-  progress_->must_read = true;
   wake_after(Duration(0));
 }
 
@@ -131,7 +122,6 @@ void Courier::take(Stored stored) {
     progress.queue.hurry(now);
     progress.dropped = stored.overflow.total();
   }
-  progress.is_supported = stored.version >= state::kOutboxVersion;
   progress.has_destinations = stored.outbox.has_destinations();
   progress.failing = stored.failing.SerializeAsString();
   lost_.add(static_cast<double>(stored.overflow.total() -
@@ -158,7 +148,7 @@ void Courier::advance() {
   const bool has_changes =
       command.ByteSizeLong() > 0 || progress.has_destinations != transport_.has_destinations();
   command.set_has_destinations(transport_.has_destinations());
-  if (progress.is_supported && has_changes) return commit(std::move(command));
+  if (has_changes) return commit(std::move(command));
   if (progress.must_read || !progress.unread.empty()) return wake_after(Duration(0));
   if (progress.queue.size() > 0)
     wake_after(progress.queue.has_pending() ? kCourierPoll : kCourierIdlePoll);

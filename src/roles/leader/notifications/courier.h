@@ -27,7 +27,6 @@ class Courier {
   void stop();
   void on_settings_changed();
   void on_change(const state::OutboxChanged& change);
-  void on_change(const state::ClusterVersionRaised& change);
   void on_change(const state::SecretChanged& change);
   void on_change(const state::StateReplaced&) { on_settings_changed(); }
 
@@ -38,7 +37,6 @@ class Courier {
     std::optional<Duration> wakes_at;
     std::set<std::uint64_t> unread;
     bool is_loaded = false;
-    bool is_supported = false;  // By the cluster version.
     bool is_busy = false;       // With a read or a commit.
     bool must_read = true;
     // As committed.

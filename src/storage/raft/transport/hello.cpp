@@ -1,5 +1,7 @@
 #include "storage/raft/transport/hello.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "lib/base/assert.h"
@@ -21,8 +23,7 @@ std::string encode_hello(const Hello& hello) {
   const std::string_view magic = hello.manifest_id ? kSnapshotMagic : kMessagesMagic;
   bytes.replace(0, magic.size(), magic);
   DK_ASSERT(hello.cluster_version <= UINT8_MAX);
-  store(bytes.data() + 7,
-        static_cast<std::uint8_t>(hello.cluster_version > 1 ? hello.cluster_version : 0));
+  store(bytes.data() + 7, static_cast<std::uint8_t>(hello.cluster_version));
   store(bytes.data() + 8, hello.cluster_id);
   store(bytes.data() + 16, hello.recovery_epoch);
   store(bytes.data() + 24, hello.sender_id);
@@ -64,8 +65,8 @@ Result<Hello> decode_hello(std::string_view bytes) {
   return hello;
 }
 
-Result<void> check_hello(const Hello& hello, const Identity& ours,
-                         std::uint64_t max_cluster_version) {
+Result<void> check_hello(const Hello& hello, const Identity& ours, const Versions& versions,
+                         bool has_accepted_ours) {
   if (hello.cluster_id != ours.cluster_id) {
     return fail(ErrorCode::Conflict,
                 "this server belongs to cluster " + std::to_string(ours.cluster_id) +
@@ -82,11 +83,11 @@ Result<void> check_hello(const Hello& hello, const Identity& ours,
                                          std::to_string(ours.recovery_epoch) + " here, " +
                                          std::to_string(hello.recovery_epoch) + " there)");
   }
-  if (hello.cluster_version > max_cluster_version) {
+  if (hello.cluster_version > versions.highest) {
     return fail(ErrorCode::Conflict,
                 "the cluster is at version " + std::to_string(hello.cluster_version) +
                     ", but server \"" + ours.node_name + "\" supports only up to " +
-                    std::to_string(max_cluster_version) + "; upgrade that server");
+                    std::to_string(versions.highest) + "; upgrade that server");
   }
   const std::string name = split_server_address(hello.sender_address).node_name;
   if (hello.sender_id != server_id(name)) {
@@ -96,6 +97,19 @@ Result<void> check_hello(const Hello& hello, const Identity& ours,
   if (name == ours.node_name) {
     return fail(ErrorCode::Conflict,
                 "the sender has the same name as this server: \"" + name + "\"");
+  }
+  // The previous release announces what it has applied, which is little if it is new or behind.
+  // That is certain once the floor is committed, and for a server that supports it and has applied
+  // none.
+  const bool is_only_behind =
+      versions.committed >= versions.floor || (hello.cluster_version == 1 && has_accepted_ours);
+  if (hello.cluster_version < versions.floor && !is_only_behind) {
+    return fail(ErrorCode::Conflict,
+                fmt::format("the cluster is at version {}, but this release needs {}: upgrade the "
+                            "cluster to {} first, or stop all nodes and upgrade them together "
+                            "(\"{}\" refuses \"{}\")",
+                            hello.cluster_version, versions.floor, versions.floor_release,
+                            ours.node_name, name));
   }
   return {};
 }

@@ -4,8 +4,8 @@
 //    0  7    magic             the first byte tells raft from HTTP/2 ('P') and TLS (0x16)
 //            "DKRAFT1"         for libraft's messages
 //            "DKSNAP1"         for the files of a snapshot (snapshot_wire.h)
-//    7  u8   cluster version   that the sender has committed; 0 for version 1. Release 0.1.0 reads
-//                              it as part of the magic, and so refuses every later version.
+//    7  u8   cluster version   the higher of the sender's committed version and its floor, so that
+//                              older releases refuse it. They send 0 for version 1.
 //    8  u64  cluster id
 //   16  u64  recovery epoch
 //   24  u64  sender id         server_id() of the name in the address
@@ -48,8 +48,9 @@ Result<std::size_t> hello_size(std::string_view head);
 Result<Hello> decode_hello(std::string_view bytes);
 
 // Whether the sender may talk to us; the error's text holds both values of what differs.
-Result<void> check_hello(const Hello& hello, const Identity& ours,
-                         std::uint64_t max_cluster_version = 1);
+// `has_accepted_ours` says that the sender has accepted our hello, and so supports our floor.
+Result<void> check_hello(const Hello& hello, const Identity& ours, const Versions& versions = {},
+                         bool has_accepted_ours = false);
 
 std::string encode_answer(const Result<void>& answer);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "storage/raft/transport/address.h"
 #include "storage/raft/transport/incoming.h"
 #include "storage/raft/transport/outgoing.h"
@@ -56,10 +57,12 @@ void Transport::accept(UniqueFd connection) {
   incoming->start(kHelloLimitMs);
 }
 
+Versions Transport::versions() const {
+  return setup_.machine != nullptr ? setup_.machine->versions() : Versions();
+}
+
 Result<void> Transport::check(const Hello& hello) const {
-  const std::uint64_t supported =
-      setup_.machine != nullptr ? setup_.machine->max_cluster_version() : 1;
-  if (auto checked = check_hello(hello, identity_, supported); !checked) return checked;
+  DK_TRY(check_hello(hello, identity_, versions(), accepted_by_.contains(hello.sender_id)));
   if (hello.manifest_id) return setup_.snapshots.check(hello);
   return {};
 }
@@ -105,9 +108,14 @@ void Transport::connect(const Server& server, std::optional<std::uint64_t> manif
                     server_id(identity_.node_name),
                     setup_.address,
                     manifest_id,
-                    setup_.machine != nullptr ? setup_.machine->cluster_version() : 1};
+                    std::max(versions().committed, versions().floor)};
   auto on_done = [this, server, done = std::move(done)](Result<uv_stream_t*> stream) {
-    if (!stream) log_failure(server, stream.error());
+    if (stream) {
+      accepted_by_.insert(server.id);
+    } else {
+      accepted_by_.erase(server.id);
+      log_failure(server, stream.error());
+    }
     done(stream);
   };
   auto* outgoing = new OutgoingConnection(loop_, encode_hello(hello), std::move(on_done),

@@ -71,6 +71,7 @@ class Transport {
  private:
   int connect_raft(struct raft_uv_connect* request, raft_id id, const char* address,
                    raft_uv_connect_cb cb);
+  Versions versions() const;
   Result<void> check(const Hello& hello) const;
   void on_stream(const Hello& hello, uv_stream_t* stream);
   void log_refused(const std::string& reason);
@@ -87,6 +88,7 @@ class Transport {
   bool is_closing_ = false;
   // By a number of their own, since a dialed connection may come after their end.
   std::unordered_map<std::uint64_t, OutgoingConnection*> outgoing_;
+  std::set<std::uint64_t> accepted_by_;  // The servers that have accepted our latest hello.
   std::uint64_t next_outgoing_ = 1;
   std::unordered_set<IncomingConnection*> incoming_;
   Seldom seldom_;

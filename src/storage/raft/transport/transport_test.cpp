@@ -38,13 +38,28 @@ TEST(Hello, comes_back_as_it_was) {
 
 TEST(Hello, a_server_refuses_a_cluster_version_that_it_does_not_support) {
   Hello hello{77, 5, server_id("you"), "you@h:1", {}};
-  EXPECT_EQ(encode_hello(hello)[7], 0) << "release 0.1.0 must accept version 1";
   hello.cluster_version = 3;
   const Hello received = decode_hello(encode_hello(hello)).value();
-  EXPECT_TRUE(check_hello(received, {"me", 77, 5}, 3));
+  EXPECT_TRUE(check_hello(received, {"me", 77, 5}, {.highest = 3}));
   EXPECT_EQ(
-      check_hello(received, {"me", 77, 5}, 2).error().message,
+      check_hello(received, {"me", 77, 5}, {.highest = 2}).error().message,
       "the cluster is at version 3, but server \"me\" supports only up to 2; upgrade that server");
+}
+
+TEST(Hello, a_version_below_the_floor_is_refused_until_the_floor_is_committed) {
+  Hello hello{77, 5, server_id("you"), "you@h:1", {}, 10};
+  Versions versions{.committed = 10, .floor = 11, .highest = 12, .floor_release = "1.3.0"};
+  EXPECT_EQ(check_hello(hello, {"me", 77, 5}, versions).error().message,
+            "the cluster is at version 10, but this release needs 11: upgrade the cluster to 1.3.0 "
+            "first, or stop all nodes and upgrade them together (\"me\" refuses \"you\")");
+  EXPECT_FALSE(check_hello(hello, {"me", 77, 5}, versions, true)) << "it is held at that version";
+  hello.cluster_version = 11;
+  EXPECT_TRUE(check_hello(hello, {"me", 77, 5}, versions));
+  hello.cluster_version = 1;
+  EXPECT_FALSE(check_hello(hello, {"me", 77, 5}, versions));
+  EXPECT_TRUE(check_hello(hello, {"me", 77, 5}, versions, true)) << "both may be new";
+  versions.committed = 11;
+  EXPECT_TRUE(check_hello(hello, {"me", 77, 5}, versions)) << "it may just have joined";
 }
 
 TEST(Hello, an_answer_is_a_zero_or_a_text_with_its_length) {

@@ -34,7 +34,7 @@ Result<config::Loaded> load_server_settings(const Flags& flags) {
   if (const auto file = flags.given.find("config"); file != flags.given.end())
     sources.flags.given.insert(*file);
   sources.flags.given["server"] = {"true"};  // The service may get this as a flag.
-  return agent::load_node_settings(sources, [](const config::Config&) { return Result<void>(); });
+  return agent::load_node_settings(sources);
 }
 
 std::optional<secrets::Keyring> find_own_keys(const Path& data_dir, const Flags& flags) {
