@@ -10,6 +10,7 @@ import sys
 import json_text
 import standard_headers
 import structure
+import version_floor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -89,6 +90,7 @@ def main():
     check_private_names(problems)
     problems += structure.find_problems(ROOT / "src")
     problems += json_text.find_problems(ROOT / "src")
+    problems += version_floor.find_problems(ROOT / "src")
     for problem in problems:
         print(problem)
     for path in sorted((ROOT / "tests").rglob("*.py")):
