@@ -23,14 +23,14 @@ add_test(NAME tools.shared_objects COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}
 add_test(NAME tools.harness COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/integration/support/test_supervision.py)
 set_tests_properties(tidy lint tools.lint tools.check tools.shared_objects PROPERTIES TIMEOUT 1800 LABELS "static;batch")
 # These test time limits, so they must not wait for the CPU at the lowest priority.
-set_tests_properties(tools.runner tools.harness PROPERTIES TIMEOUT 1800 LABELS "static;cores=0.4")
+set_tests_properties(tools.runner tools.harness PROPERTIES TIMEOUT 1800 LABELS static)
 dkron_test_inputs(lint NEEDS dkron_generated ui_packages)
 dkron_test_inputs(tools.lint SOURCES tests/lint)
 dkron_test_inputs(tools.runner tools.check SOURCES tests/runner)
 dkron_test_inputs(tools.shared_objects SOURCES tests/runner)
 dkron_test_inputs(tools.harness SOURCES tests/integration/support/harness.py)
 # At the lowest priority, linting many changed files lasts nearly as long as the whole suite.
-set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 COST 200 TIMEOUT 3000)
+set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 3000)
 
 set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>"
              PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/integration/support)
@@ -38,26 +38,22 @@ set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FIL
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_test(NAME counts COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/count.py --check)
   set_tests_properties(counts PROPERTIES
-    TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "integration;measured;cores=0.8" COST 90 ENVIRONMENT "${programs}")
+    TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "integration;measured" ENVIRONMENT "${programs}")
 endif()
 add_test(NAME tools.count COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/test_count.py)
 set_tests_properties(tools.count PROPERTIES TIMEOUT 1800 LABELS "static;batch"
   ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/integration/support)
 dkron_test_inputs(tools.count SOURCES tests/bench/count)
 
-# dkron_integration_test(<name> TIMEOUT <s> [CORES <n>] [SECONDS <s>] [SMOKE] [MEASURED] [NEEDS <target>...]
+# dkron_integration_test(<name> TIMEOUT <s> [SMOKE] [MEASURED] [NEEDS <target>...]
 #                        [FILE <name>] [ARGUMENTS ...] [ENVIRONMENT ...] [SOURCES <path>...]):
 # runs tests/integration/<subject>/test_<name>.py as "integration.<name>". TIMEOUT is the time limit of each case.
 # docs/internals/testing.md explains the other options.
 function(dkron_integration_test name)
-  cmake_parse_arguments(ARG "SMOKE;MEASURED" "TIMEOUT;CORES;SECONDS;FILE" "ARGUMENTS;ENVIRONMENT;NEEDS;SOURCES" ${ARGN})
-  set(defaults CORES 0.5 SECONDS 20 FILE ${name})
-  while(defaults)
-    list(POP_FRONT defaults key value)
-    if(NOT DEFINED ARG_${key})
-      set(ARG_${key} ${value})
-    endif()
-  endwhile()
+  cmake_parse_arguments(ARG "SMOKE;MEASURED" "TIMEOUT;FILE" "ARGUMENTS;ENVIRONMENT;NEEDS;SOURCES" ${ARGN})
+  if(NOT ARG_FILE)
+    set(ARG_FILE ${name})
+  endif()
   file(GLOB script ${PROJECT_SOURCE_DIR}/tests/integration/*/test_${ARG_FILE}.py)
   if(NOT script)
     message(FATAL_ERROR "No folder of tests/integration has test_${ARG_FILE}.py")
@@ -65,252 +61,251 @@ function(dkron_integration_test name)
   add_test(NAME integration.${name} COMMAND ${python} ${script} ${ARG_ARGUMENTS})
   set(environment ${programs} TEST_TIMEOUT_S=${ARG_TIMEOUT} ${ARG_ENVIRONMENT})
   string(REGEX REPLACE "^.*/([^/]+)/[^/]+$" "\\1" subject "${script}")
-  set(labels integration cores=${ARG_CORES} subject=${subject})
+  set(labels integration subject=${subject})
   if(ARG_SMOKE)
     list(APPEND labels smoke)
   endif()
   if(ARG_MEASURED)
     list(APPEND labels measured)
   endif()
-  set_tests_properties(integration.${name} PROPERTIES
-    LABELS "${labels}" COST ${ARG_SECONDS} ENVIRONMENT "${environment}")
+  set_tests_properties(integration.${name} PROPERTIES LABELS "${labels}" ENVIRONMENT "${environment}")
   dkron_test_inputs(integration.${name} NEEDS ${ARG_NEEDS} SOURCES ${ARG_SOURCES})
 endfunction()
 
-dkron_integration_test(jobs TIMEOUT 120 CORES 0.3 SECONDS 10 SMOKE
+dkron_integration_test(jobs TIMEOUT 120 SMOKE
   SOURCES core/state/jobs core/state/definitions core/state/index domain/model roles/api)
-dkron_integration_test(golden_rest TIMEOUT 300 CORES 0.5 SECONDS 40
+dkron_integration_test(golden_rest TIMEOUT 300
   SOURCES domain/model roles/api lib/net/http tests/golden/rest tests/golden/executions)
-dkron_integration_test(round_trip TIMEOUT 120 CORES 0.5 SECONDS 10
+dkron_integration_test(round_trip TIMEOUT 120
   SOURCES core/state domain/model lib/codec roles/api/jobs)
-dkron_integration_test(clients TIMEOUT 180 CORES 0.5 SECONDS 20 SOURCES roles/api lib/net/http)
-dkron_integration_test(runs TIMEOUT 180 CORES 0.5 SECONDS 30 SMOKE
+dkron_integration_test(clients TIMEOUT 180 SOURCES roles/api lib/net/http)
+dkron_integration_test(runs TIMEOUT 180 SMOKE
   SOURCES core/state core/runner roles/node roles/leader extensions/executor/shell lib/process)
-dkron_integration_test(live_runs TIMEOUT 180 CORES 0.5 SECONDS 30
+dkron_integration_test(live_runs TIMEOUT 180
   SOURCES core/state/runs roles/api/runs roles/node roles/leader extensions/executor/shell)
-dkron_integration_test(retries TIMEOUT 180 CORES 0.3 SECONDS 10 SOURCES core/state/runs core/runner roles/leader)
-dkron_integration_test(news TIMEOUT 240 CORES 0.3 SECONDS 30
+dkron_integration_test(retries TIMEOUT 180 SOURCES core/state/runs core/runner roles/leader)
+dkron_integration_test(news TIMEOUT 240
   SOURCES extensions/notify extensions/processor roles/leader/notifications core/state/outbox)
-dkron_integration_test(calendars TIMEOUT 180 CORES 0.2 SECONDS 20
+dkron_integration_test(calendars TIMEOUT 180
   SOURCES core/state/calendars domain/model/calendars core/scheduler roles/api/calendars tools/cli/calendars)
-dkron_integration_test(manual TIMEOUT 180 CORES 0.2 SECONDS 15
+dkron_integration_test(manual TIMEOUT 180
   SOURCES roles/api/pages docs ui/manual ui/pack.mjs CHANGELOG.md)
-dkron_integration_test(traces TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES lib/telemetry agent/metrics)
-dkron_integration_test(recurrence TIMEOUT 180 CORES 1 SECONDS 10
+dkron_integration_test(traces TIMEOUT 120 SOURCES lib/telemetry agent/metrics)
+dkron_integration_test(recurrence TIMEOUT 180
   SOURCES domain/model/calendars tests/integration/calendars/recurrence_oracle.py)
-dkron_integration_test(apply_connections TIMEOUT 120 CORES 0.5 SECONDS 3 SOURCES tools/cli/jobs)
-dkron_integration_test(job_files TIMEOUT 180 CORES 0.5 SECONDS 5
+dkron_integration_test(apply_connections TIMEOUT 120 SOURCES tools/cli/jobs)
+dkron_integration_test(job_files TIMEOUT 180
   SOURCES tools/jobfile tools/cli/jobs core/state/definitions docs/reference/job-file.schema.json
   tests/integration/jobs/job_files_oracle.py)
-dkron_integration_test(job_convert TIMEOUT 180 CORES 1 SECONDS 5 SOURCES tools/jobfile tools/cli/jobs lib/cron)
-dkron_integration_test(job_create TIMEOUT 180 CORES 0.8 SECONDS 3 SOURCES tools/jobfile tools/cli/jobs)
-dkron_integration_test(safe_defaults TIMEOUT 180 CORES 0.2 SECONDS 15 SOURCES tools/jobfile tools/cli/jobs lib/cron)
-dkron_integration_test(demo TIMEOUT 300 CORES 0.5 SECONDS 10 SOURCES tools/cli/demo examples/jobs)
-dkron_integration_test(timers TIMEOUT 120 CORES 0.3 SECONDS 8
+dkron_integration_test(job_convert TIMEOUT 180 SOURCES tools/jobfile tools/cli/jobs lib/cron)
+dkron_integration_test(job_create TIMEOUT 180 SOURCES tools/jobfile tools/cli/jobs)
+dkron_integration_test(safe_defaults TIMEOUT 180 SOURCES tools/jobfile tools/cli/jobs lib/cron)
+dkron_integration_test(demo TIMEOUT 300 SOURCES tools/cli/demo examples/jobs)
+dkron_integration_test(timers TIMEOUT 120
   SOURCES core/scheduler core/runner/expiry core/state/jobs domain/model/jobs)
-dkron_integration_test(many_timers TIMEOUT 400 CORES 0.8 SECONDS 20
+dkron_integration_test(many_timers TIMEOUT 400
   SOURCES core/scheduler core/state/index core/runner/due)
-dkron_integration_test(bulk TIMEOUT 180 CORES 0.6 SECONDS 8 SOURCES roles/api/jobs core/state/index)
-dkron_integration_test(pool_access TIMEOUT 120 CORES 0.3 SECONDS 5
+dkron_integration_test(bulk TIMEOUT 180 SOURCES roles/api/jobs core/state/index)
+dkron_integration_test(pool_access TIMEOUT 120
   SOURCES core/state/pools roles/api/pools tools/cli/pools)
-dkron_integration_test(notify_commands TIMEOUT 180 CORES 0.3 SECONDS 5 SOURCES core/state/outbox roles/api/outbox)
-dkron_integration_test(cluster_alerts TIMEOUT 400 CORES 0.2 SECONDS 75 ARGUMENTS Findings Heartbeat
+dkron_integration_test(notify_commands TIMEOUT 180 SOURCES core/state/outbox roles/api/outbox)
+dkron_integration_test(cluster_alerts TIMEOUT 400 ARGUMENTS Findings Heartbeat
   SOURCES coordination/cluster/alerts coordination/cluster/health agent/health)
-dkron_integration_test(durable_alerts TIMEOUT 500 CORES 0.6 SECONDS 45
+dkron_integration_test(durable_alerts TIMEOUT 500
   SOURCES core/state/outbox roles/leader/notifications)
-dkron_integration_test(dry_run TIMEOUT 120 CORES 0.2 SECONDS 3
+dkron_integration_test(dry_run TIMEOUT 120
   SOURCES roles/api tools/jobfile docs/operations/teams.md)
-dkron_integration_test(surprises TIMEOUT 180 CORES 0.3 SECONDS 20
+dkron_integration_test(surprises TIMEOUT 180
   SOURCES domain/model/jobs roles/api/jobs core/needs lib/cron)
-dkron_integration_test(services TIMEOUT 120 CORES 0.3 SECONDS 10
+dkron_integration_test(services TIMEOUT 120
   SOURCES extensions/notify extensions/processor extensions/executor/http lib/net
   tests/integration/support/smtp_server.py)
-dkron_integration_test(pro_processors TIMEOUT 120 CORES 0.3 SECONDS 5
+dkron_integration_test(pro_processors TIMEOUT 120
   SOURCES extensions/processor tests/integration/support/smtp_server.py)
-dkron_integration_test(plugins TIMEOUT 180 CORES 0.4 SECONDS 20 NEEDS dkron_test_plugins
+dkron_integration_test(plugins TIMEOUT 180 NEEDS dkron_test_plugins
   ENVIRONMENT DKRON_TEST_PLUGINS=${CMAKE_CURRENT_BINARY_DIR}/plugins
   SOURCES extensions/plugin agent/plugins tests/plugins examples/plugins)
-dkron_integration_test(grpc_executor TIMEOUT 180 CORES 0.4 SECONDS 10 NEEDS dkron_test_plugins
+dkron_integration_test(grpc_executor TIMEOUT 180 NEEDS dkron_test_plugins
   ENVIRONMENT DKRON_TEST_PLUGINS=${CMAKE_CURRENT_BINARY_DIR}/plugins
   SOURCES extensions/executor/grpc tests/plugins tests/integration/support/grpc_server.go)
-dkron_integration_test(files TIMEOUT 180 CORES 0.5 SECONDS 20
+dkron_integration_test(files TIMEOUT 180
   SOURCES domain/config lib/codec tools/jobfile roles/api/backup)
-dkron_integration_test(mistakes TIMEOUT 180 CORES 0.3 SECONDS 20 SOURCES coordination/recover agent/recovery)
-dkron_integration_test(ledger TIMEOUT 180 CORES 0.2 SECONDS 30 SMOKE
+dkron_integration_test(mistakes TIMEOUT 180 SOURCES coordination/recover agent/recovery)
+dkron_integration_test(ledger TIMEOUT 180 SMOKE
   SOURCES core/state core/runner core/scheduler roles/api/history)
-dkron_integration_test(backfill TIMEOUT 180 CORES 0.3 SECONDS 10
+dkron_integration_test(backfill TIMEOUT 180
   SOURCES core/state/backfill roles/api/backfill tools/cli/backfill)
-dkron_integration_test(daily_commands TIMEOUT 120 CORES 0.3 SECONDS 5 SMOKE
+dkron_integration_test(daily_commands TIMEOUT 120 SMOKE
   SOURCES core/state/history roles/api/history tools/cli/history tools/cli/jobs)
-dkron_integration_test(burst TIMEOUT 180 CORES 0.8 SECONDS 30 SOURCES core/runner/due core/runner/slots)
-dkron_integration_test(overload TIMEOUT 180 CORES 1.2 SECONDS 40 SOURCES core/runner/due core/runner/slots)
-dkron_integration_test(pools TIMEOUT 180 CORES 0.6 SECONDS 20 SOURCES core/state/pools core/runner/slots)
-dkron_integration_test(starting TIMEOUT 180 CORES 0.6 SECONDS 15
+dkron_integration_test(burst TIMEOUT 180 SOURCES core/runner/due core/runner/slots)
+dkron_integration_test(overload TIMEOUT 180 SOURCES core/runner/due core/runner/slots)
+dkron_integration_test(pools TIMEOUT 180 SOURCES core/state/pools core/runner/slots)
+dkron_integration_test(starting TIMEOUT 180
   SOURCES core/state core/runner roles/api/runs roles/api/warnings.cpp)
-dkron_integration_test(pool_pause TIMEOUT 120 CORES 0.3 SECONDS 8
+dkron_integration_test(pool_pause TIMEOUT 120
   SOURCES core/state/pools roles/api/pools tools/cli/pools)
-dkron_integration_test(cancel_many TIMEOUT 180 CORES 1 SECONDS 10 SOURCES core/state/runs roles/api/runs)
-dkron_integration_test(returning_agent TIMEOUT 120 CORES 0.2 SECONDS 10
+dkron_integration_test(cancel_many TIMEOUT 180 SOURCES core/state/runs roles/api/runs)
+dkron_integration_test(returning_agent TIMEOUT 120
   SOURCES core/state/nodes core/state/reports roles/node roles/leader)
-dkron_integration_test(wrong_clock TIMEOUT 180 CORES 0.3 SECONDS 15
+dkron_integration_test(wrong_clock TIMEOUT 180
   SOURCES core/scheduler core/runner/due tests/integration/support/clock_ahead.c)
-dkron_integration_test(life TIMEOUT 180 CORES 0.4 SECONDS 20 SMOKE SOURCES agent domain/config roles/server)
-dkron_integration_test(interruption TIMEOUT 180 CORES 0.3 SECONDS 5 SOURCES roles/node lib/process)
-dkron_integration_test(processes TIMEOUT 180 CORES 0.5 SECONDS 20
+dkron_integration_test(life TIMEOUT 180 SMOKE SOURCES agent domain/config roles/server)
+dkron_integration_test(interruption TIMEOUT 180 SOURCES roles/node lib/process)
+dkron_integration_test(processes TIMEOUT 180
   SOURCES roles/node lib/process extensions/executor/shell)
-dkron_integration_test(members TIMEOUT 120 CORES 0.3 SECONDS 20 SOURCES coordination/gossip coordination/cluster)
-dkron_integration_test(cloud_join TIMEOUT 180 CORES 0.3 SECONDS 10 SOURCES extensions/discovery lib/cloud)
-dkron_integration_test(original_settings TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES domain/config agent)
-dkron_integration_test(completion TIMEOUT 60 CORES 0.3 SECONDS 5 SOURCES tools/cli)
-dkron_integration_test(conventions TIMEOUT 300 CORES 0.7 SECONDS 25 SOURCES tools/cli docs README.md tests/docs/links.py)
-dkron_integration_test(output TIMEOUT 180 CORES 0.5 SECONDS 15 SOURCES tools/cli)
-dkron_integration_test(help_examples TIMEOUT 400 CORES 0.5 SECONDS 50
+dkron_integration_test(members TIMEOUT 120 SOURCES coordination/gossip coordination/cluster)
+dkron_integration_test(cloud_join TIMEOUT 180 SOURCES extensions/discovery lib/cloud)
+dkron_integration_test(original_settings TIMEOUT 120 SOURCES domain/config agent)
+dkron_integration_test(completion TIMEOUT 60 SOURCES tools/cli)
+dkron_integration_test(conventions TIMEOUT 300 SOURCES tools/cli docs README.md tests/docs/links.py)
+dkron_integration_test(output TIMEOUT 180 SOURCES tools/cli)
+dkron_integration_test(help_examples TIMEOUT 400
   SOURCES tools/cli/help tools/cli/conventions tools/cli/demo)
-dkron_integration_test(golden_cli TIMEOUT 180 CORES 0.5 SECONDS 20 SOURCES tools/cli domain/config tests/golden/cli)
-dkron_integration_test(golden_grpc TIMEOUT 180 CORES 0.4 SECONDS 20
+dkron_integration_test(golden_cli TIMEOUT 180 SOURCES tools/cli domain/config tests/golden/cli)
+dkron_integration_test(golden_grpc TIMEOUT 180
   SOURCES coordination/rpc roles/server tests/golden/grpc)
-dkron_integration_test(golden_metrics TIMEOUT 180 CORES 0.2 SECONDS 20
+dkron_integration_test(golden_metrics TIMEOUT 180
   SOURCES lib/telemetry agent/metrics tests/golden/metrics)
-dkron_integration_test(metrics TIMEOUT 180 CORES 0.2 SECONDS 20 SOURCES lib/telemetry agent/metrics)
-dkron_integration_test(monitoring TIMEOUT 180 CORES 1.1 SECONDS 30
+dkron_integration_test(metrics TIMEOUT 180 SOURCES lib/telemetry agent/metrics)
+dkron_integration_test(monitoring TIMEOUT 180
   SOURCES agent/metrics deploy/monitoring docs/operations/prometheus.md docs/reference/alert-rules.md)
-dkron_integration_test(openapi TIMEOUT 120 CORES 0.8 SECONDS 5 SOURCES roles/api ui/lint-openapi.mjs)
-dkron_integration_test(keys TIMEOUT 180 CORES 0.2 SECONDS 20 SOURCES coordination/gossip tools/cli/cluster)
-dkron_integration_test(cluster TIMEOUT 400 CORES 0.6 SECONDS 80
+dkron_integration_test(openapi TIMEOUT 120 SOURCES roles/api ui/lint-openapi.mjs)
+dkron_integration_test(keys TIMEOUT 180 SOURCES coordination/gossip tools/cli/cluster)
+dkron_integration_test(cluster TIMEOUT 400
   SOURCES coordination/cluster coordination/rpc storage/raft roles/server)
-dkron_integration_test(cluster_version TIMEOUT 180 CORES 0.2 SECONDS 20 SOURCES core/state roles/server)
-dkron_integration_test(operators TIMEOUT 400 CORES 0.5 SECONDS 70
+dkron_integration_test(cluster_version TIMEOUT 180 SOURCES core/state roles/server)
+dkron_integration_test(operators TIMEOUT 400
   SOURCES coordination/cluster storage/raft tools/cli/cluster)
-dkron_integration_test(tls TIMEOUT 120 CORES 0.4 SECONDS 20 SOURCES lib/net coordination/rpc agent/credentials)
-dkron_integration_test(damage TIMEOUT 300 CORES 0.5 SECONDS 40 SOURCES storage coordination/recover)
-dkron_integration_test(migration TIMEOUT 240 CORES 0.2 SECONDS 25 SOURCES tools/migrate tools/cli/jobs)
-dkron_integration_test(dkron4_data TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES tools/dkron4 tools/migrate)
-dkron_integration_test(recovery TIMEOUT 600 CORES 0.5 SECONDS 80
+dkron_integration_test(tls TIMEOUT 120 SOURCES lib/net coordination/rpc agent/credentials)
+dkron_integration_test(damage TIMEOUT 300 SOURCES storage coordination/recover)
+dkron_integration_test(migration TIMEOUT 240 SOURCES tools/migrate tools/cli/jobs)
+dkron_integration_test(dkron4_data TIMEOUT 120 SOURCES tools/dkron4 tools/migrate)
+dkron_integration_test(recovery TIMEOUT 600
   SOURCES coordination/recover agent/recovery tests/golden/recovery)
-dkron_integration_test(online_recovery TIMEOUT 400 CORES 0.6 SECONDS 30 SOURCES coordination/recover agent/recovery)
-dkron_integration_test(settled_work TIMEOUT 300 CORES 0.5 SECONDS 25
+dkron_integration_test(online_recovery TIMEOUT 400 SOURCES coordination/recover agent/recovery)
+dkron_integration_test(settled_work TIMEOUT 300
   SOURCES core/state/reports core/state/owed core/state/pipelines coordination/recover)
-dkron_integration_test(restore_location TIMEOUT 120 CORES 0.3 SECONDS 20 SOURCES core/archive tools/cli/backup)
-dkron_integration_test(partial_restore TIMEOUT 300 CORES 0.4 SECONDS 10
+dkron_integration_test(restore_location TIMEOUT 120 SOURCES core/archive tools/cli/backup)
+dkron_integration_test(partial_restore TIMEOUT 300
   SOURCES core/state/backup roles/api/backup tools/cli/backup)
-dkron_integration_test(newer_backup TIMEOUT 300 CORES 0.4 SECONDS 20
+dkron_integration_test(newer_backup TIMEOUT 300
   SOURCES core/archive/continuous coordination/recover)
-dkron_integration_test(stored_objects TIMEOUT 300 CORES 0.4 SECONDS 25
+dkron_integration_test(stored_objects TIMEOUT 300
   SOURCES core/state core/archive coordination/recover)
-dkron_integration_test(recovery_kill TIMEOUT 400 CORES 0.8 SECONDS 40 SOURCES coordination/recover storage)
-dkron_integration_test(lost_runs TIMEOUT 120 CORES 0.3 SECONDS 20
+dkron_integration_test(recovery_kill TIMEOUT 400 SOURCES coordination/recover storage)
+dkron_integration_test(lost_runs TIMEOUT 120
   SOURCES core/state/reports roles/node coordination/recover)
-dkron_integration_test(guarantee TIMEOUT 180 CORES 0.3 SECONDS 30
+dkron_integration_test(guarantee TIMEOUT 180
   SOURCES core/state/reports core/state/start roles/node)
-dkron_integration_test(drills TIMEOUT 400 CORES 0.4 SECONDS 60 SOURCES coordination/recover tests/golden/recovery)
-dkron_integration_test(guide TIMEOUT 120 CORES 0.2 SECONDS 30
+dkron_integration_test(drills TIMEOUT 400 SOURCES coordination/recover tests/golden/recovery)
+dkron_integration_test(guide TIMEOUT 120
   SOURCES coordination/recover tools/cli/cluster docs/operations)
-dkron_integration_test(open_runs TIMEOUT 400 CORES 1.5 SECONDS 60 MEASURED)
-dkron_integration_test(snapshot TIMEOUT 300 CORES 0.5 SECONDS 30
+dkron_integration_test(open_runs TIMEOUT 400 MEASURED)
+dkron_integration_test(snapshot TIMEOUT 300
   SOURCES core/archive agent/backup roles/api/backup tools/cli/backup storage/store)
-dkron_integration_test(backup_copies TIMEOUT 300 CORES 0.2 SECONDS 25
+dkron_integration_test(backup_copies TIMEOUT 300
   SOURCES core/archive core/state/backup agent/backup)
-dkron_integration_test(backup_drill TIMEOUT 300 CORES 0.4 SECONDS 30
+dkron_integration_test(backup_drill TIMEOUT 300
   SOURCES core/archive agent/backup tools/cli/backup tests/integration/backup/chains)
-dkron_integration_test(continuous TIMEOUT 300 CORES 0.3 SECONDS 35
+dkron_integration_test(continuous TIMEOUT 300
   SOURCES core/archive core/state/backup agent/backup tests/integration/backup/chains)
-dkron_integration_test(disk TIMEOUT 180 CORES 0.6 SECONDS 40 SOURCES storage)
-dkron_integration_test(systemd TIMEOUT 180 CORES 0.5 SECONDS 6 SOURCES agent packaging/dkron.service)
-dkron_integration_test(directories TIMEOUT 180 CORES 0.4 SECONDS 15 SOURCES agent/directories lib/process)
-dkron_integration_test(hosts TIMEOUT 180 CORES 0.4 SECONDS 20 SOURCES storage/raft roles/node)
-dkron_integration_test(partition TIMEOUT 600 CORES 0.5 SECONDS 150 SOURCES storage/raft coordination/rpc)
-dkron_integration_test(replication TIMEOUT 300 CORES 0.4 SECONDS 30 SOURCES storage/raft)
-dkron_integration_test(default_addresses TIMEOUT 120 CORES 0.3 SECONDS 5 SOURCES tools/cli)
-dkron_integration_test(split_sites TIMEOUT 300 CORES 0.3 SECONDS 30
+dkron_integration_test(disk TIMEOUT 180 SOURCES storage)
+dkron_integration_test(systemd TIMEOUT 180 SOURCES agent packaging/dkron.service)
+dkron_integration_test(directories TIMEOUT 180 SOURCES agent/directories lib/process)
+dkron_integration_test(hosts TIMEOUT 180 SOURCES storage/raft roles/node)
+dkron_integration_test(partition TIMEOUT 600 SOURCES storage/raft coordination/rpc)
+dkron_integration_test(replication TIMEOUT 300 SOURCES storage/raft)
+dkron_integration_test(default_addresses TIMEOUT 120 SOURCES tools/cli)
+dkron_integration_test(split_sites TIMEOUT 300
   SOURCES coordination/cluster/regions tools/cli/regions)
-dkron_integration_test(meeting TIMEOUT 600 CORES 0.3 SECONDS 60 SOURCES agent/recovery coordination/recover)
-dkron_integration_test(failover TIMEOUT 400 CORES 0.2 SECONDS 30 ARGUMENTS --rounds 10 SMOKE
+dkron_integration_test(meeting TIMEOUT 600 SOURCES agent/recovery coordination/recover)
+dkron_integration_test(failover TIMEOUT 400 ARGUMENTS --rounds 10 SMOKE
   SOURCES core/state core/runner roles/leader storage/raft)
-dkron_integration_test(life_kill TIMEOUT 600 CORES 0.5 SECONDS 90 ARGUMENTS --rounds 25 SOURCES roles/node lib/process)
-dkron_integration_test(outage TIMEOUT 900 CORES 0.3 SECONDS 60 ARGUMENTS --rounds 3 SOURCES coordination/recover)
-dkron_integration_test(kill TIMEOUT 600 CORES 0.6 SECONDS 30 ARGUMENTS --rounds 20 SOURCES storage core/state/runs)
-dkron_integration_test(packaging_scripts TIMEOUT 60 CORES 0.3 SECONDS 1 SOURCES packaging dev)
+dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 25 SOURCES roles/node lib/process)
+dkron_integration_test(outage TIMEOUT 900 ARGUMENTS --rounds 3 SOURCES coordination/recover)
+dkron_integration_test(kill TIMEOUT 600 ARGUMENTS --rounds 20 SOURCES storage core/state/runs)
+dkron_integration_test(packaging_scripts TIMEOUT 60 SOURCES packaging dev)
 set_tests_properties(integration.disk integration.partition integration.meeting integration.packaging_scripts
                      integration.replication integration.default_addresses integration.split_sites
                      PROPERTIES SKIP_RETURN_CODE 77)
-dkron_integration_test(serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70 NEEDS dkron_gossip_peer
+dkron_integration_test(serf_peer TIMEOUT 300 NEEDS dkron_gossip_peer
   ENVIRONMENT DKRON_GOSSIP=plain TEST_WORKERS=16
   SOURCES coordination/gossip tests/serf_peer tests/golden/gossip)
-dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70 NEEDS dkron_gossip_peer
+dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 NEEDS dkron_gossip_peer
   ENVIRONMENT DKRON_GOSSIP=encrypted TEST_WORKERS=16
   SOURCES coordination/gossip tests/serf_peer tests/golden/gossip)
-dkron_integration_test(dkron4_agents TIMEOUT 180 CORES 0.2 SECONDS 12 SOURCES core/needs coordination/rpc)
-dkron_integration_test(replacing TIMEOUT 300 CORES 0.3 SECONDS 30 SOURCES coordination/cluster)
-dkron_integration_test(arguments TIMEOUT 120 CORES 0.2 SECONDS 10 SOURCES tools/cli)
-dkron_integration_test(api_commands TIMEOUT 120 CORES 0.2 SECONDS 15 SOURCES tools/cli/cluster roles/api/cluster)
-dkron_integration_test(pause_and_drain TIMEOUT 120 CORES 0.2 SECONDS 20
+dkron_integration_test(dkron4_agents TIMEOUT 180 SOURCES core/needs coordination/rpc)
+dkron_integration_test(replacing TIMEOUT 300 SOURCES coordination/cluster)
+dkron_integration_test(arguments TIMEOUT 120 SOURCES tools/cli)
+dkron_integration_test(api_commands TIMEOUT 120 SOURCES tools/cli/cluster roles/api/cluster)
+dkron_integration_test(pause_and_drain TIMEOUT 120
   SOURCES core/state/cluster core/state/nodes roles/api/nodes)
-dkron_integration_test(access TIMEOUT 180 CORES 0.4 SECONDS 15 SMOKE
+dkron_integration_test(access TIMEOUT 180 SMOKE
   SOURCES domain/auth core/state/access roles/api/access tools/cli/access)
-dkron_integration_test(setup_mistakes TIMEOUT 120 CORES 0.4 SECONDS 8
+dkron_integration_test(setup_mistakes TIMEOUT 120
   SOURCES coordination/trust agent/credentials tools/cli/setup)
-dkron_integration_test(access_matrix TIMEOUT 400 CORES 1 SECONDS 50
+dkron_integration_test(access_matrix TIMEOUT 400
   SOURCES domain/auth roles/api/access coordination/rpc)
-dkron_integration_test(init TIMEOUT 180 CORES 0.9 SECONDS 10
+dkron_integration_test(init TIMEOUT 180
   SOURCES tools/cli/setup coordination/trust packaging/dkron.yml)
-dkron_integration_test(joining TIMEOUT 240 CORES 0.8 SECONDS 25
+dkron_integration_test(joining TIMEOUT 240
   SOURCES tools/cli/setup coordination/trust agent/credentials)
-dkron_integration_test(renewal TIMEOUT 400 CORES 0.8 SECONDS 70 SOURCES coordination/trust agent/credentials)
-dkron_integration_test(managed_recovery TIMEOUT 300 CORES 0.6 SECONDS 45 SOURCES coordination/trust agent/recovery)
-dkron_integration_test(regions TIMEOUT 300 CORES 0.6 SECONDS 40
+dkron_integration_test(renewal TIMEOUT 400 SOURCES coordination/trust agent/credentials)
+dkron_integration_test(managed_recovery TIMEOUT 300 SOURCES coordination/trust agent/recovery)
+dkron_integration_test(regions TIMEOUT 300
   SOURCES coordination/cluster/regions core/state/cluster tools/cli/regions)
-dkron_integration_test(witness TIMEOUT 240 CORES 0.6 SECONDS 30 SOURCES coordination/cluster/sites)
-dkron_integration_test(guards TIMEOUT 180 CORES 0.4 SECONDS 10 SOURCES domain/auth roles/api/access)
-dkron_integration_test(health TIMEOUT 180 CORES 0.5 SECONDS 30 SOURCES coordination/cluster/health agent/health)
-dkron_integration_test(attention TIMEOUT 120 CORES 0.2 SECONDS 20
+dkron_integration_test(witness TIMEOUT 240 SOURCES coordination/cluster/sites)
+dkron_integration_test(guards TIMEOUT 180 SOURCES domain/auth roles/api/access)
+dkron_integration_test(health TIMEOUT 180 SOURCES coordination/cluster/health agent/health)
+dkron_integration_test(attention TIMEOUT 120
   SOURCES roles/api/attention coordination/cluster/outages core/state/cluster)
-dkron_integration_test(owed TIMEOUT 120 CORES 0.5 SECONDS 25
+dkron_integration_test(owed TIMEOUT 120
   SOURCES core/state/owed core/runner/owed roles/api/owed roles/api/attention tools/cli/owed)
-dkron_integration_test(owed_repairs TIMEOUT 120 CORES 0.5 SECONDS 20
+dkron_integration_test(owed_repairs TIMEOUT 120
   SOURCES core/state/owed core/state/pipelines roles/api/pipelines roles/api/attention)
-dkron_integration_test(status TIMEOUT 120 CORES 0.2 SECONDS 15 SMOKE
+dkron_integration_test(status TIMEOUT 120 SMOKE
   SOURCES coordination/cluster/health agent/health roles/api/cluster tools/cli/cluster)
-dkron_integration_test(simulate TIMEOUT 120 CORES 0.3 SECONDS 12 SOURCES tools/simulate core/scheduler)
-dkron_integration_test(secrets TIMEOUT 120 CORES 0.3 SECONDS 20
+dkron_integration_test(simulate TIMEOUT 120 SOURCES tools/simulate core/scheduler)
+dkron_integration_test(secrets TIMEOUT 120
   SOURCES domain/secrets core/state/secrets roles/api/secrets tools/cli/secrets)
-dkron_integration_test(pipelines TIMEOUT 120 CORES 0.3 SECONDS 15 SMOKE
+dkron_integration_test(pipelines TIMEOUT 120 SMOKE
   SOURCES core/state/pipelines roles/api/pipelines tools/cli/runs)
-dkron_integration_test(pipeline_commands TIMEOUT 120 CORES 0.4 SECONDS 15
+dkron_integration_test(pipeline_commands TIMEOUT 120
   SOURCES core/state/pipelines roles/api/pipelines tools/cli/runs)
-dkron_integration_test(repairs TIMEOUT 180 CORES 0.5 SECONDS 15
+dkron_integration_test(repairs TIMEOUT 180
   SOURCES core/state/pipelines roles/api/pipelines roles/api/backfill tools/cli/history)
-dkron_integration_test(job_status TIMEOUT 120 CORES 0.3 SECONDS 6 SOURCES tools/cli/jobs roles/api/jobs)
-dkron_integration_test(run_ids TIMEOUT 120 CORES 0.3 SECONDS 6 SOURCES tools/cli/conventions roles/api/runs)
-dkron_integration_test(queued_runs TIMEOUT 180 CORES 0.5 SECONDS 20
+dkron_integration_test(job_status TIMEOUT 120 SOURCES tools/cli/jobs roles/api/jobs)
+dkron_integration_test(run_ids TIMEOUT 120 SOURCES tools/cli/conventions roles/api/runs)
+dkron_integration_test(queued_runs TIMEOUT 180
   SOURCES core/runner core/state/pipelines core/state/start roles/api/history roles/leader)
-dkron_integration_test(values TIMEOUT 120 CORES 0.3 SECONDS 15
+dkron_integration_test(values TIMEOUT 120
   SOURCES core/state/pipelines core/state/runs roles/node extensions/executor)
-dkron_integration_test(step_attention TIMEOUT 120 CORES 0.3 SECONDS 15
+dkron_integration_test(step_attention TIMEOUT 120
   SOURCES core/state/pipelines roles/api/attention roles/api/jobs)
-dkron_integration_test(needs TIMEOUT 180 CORES 0.3 SECONDS 10 SOURCES core/state/needs core/state/start)
-dkron_integration_test(finish_by TIMEOUT 180 CORES 0.3 SECONDS 15 SOURCES core/state/deadlines core/runner/deadlines)
-dkron_integration_test(alerts TIMEOUT 120 CORES 0.3 SECONDS 15 SMOKE
+dkron_integration_test(needs TIMEOUT 180 SOURCES core/state/needs core/state/start)
+dkron_integration_test(finish_by TIMEOUT 180 SOURCES core/state/deadlines core/runner/deadlines)
+dkron_integration_test(alerts TIMEOUT 120 SMOKE
   SOURCES extensions/notify core/state/outbox roles/leader/notifications)
-dkron_integration_test(messages TIMEOUT 180 CORES 0.3 SECONDS 10 SOURCES extensions/notify roles/leader/notifications)
-dkron_integration_test(holds TIMEOUT 120 CORES 0.3 SECONDS 15
+dkron_integration_test(messages TIMEOUT 180 SOURCES extensions/notify roles/leader/notifications)
+dkron_integration_test(holds TIMEOUT 120
   SOURCES core/state/start core/state/jobs roles/api/attention roles/api/jobs)
-dkron_integration_test(catch_up TIMEOUT 120 CORES 0.3 SECONDS 15
+dkron_integration_test(catch_up TIMEOUT 120
   SOURCES core/state/backfill core/state/history roles/api/backfill tools/cli/backfill)
-dkron_integration_test(unstarted_runs TIMEOUT 120 CORES 0.4 SECONDS 15
+dkron_integration_test(unstarted_runs TIMEOUT 120
   SOURCES core/state/runs core/state/start core/state/history core/runner)
-dkron_integration_test(brokers TIMEOUT 300 CORES 0.7 SECONDS 25
+dkron_integration_test(brokers TIMEOUT 300
   SOURCES extensions/executor/nats extensions/executor/rabbitmq)
-dkron_integration_test(pubsub TIMEOUT 180 CORES 0.4 SECONDS 10 SOURCES extensions/executor/pubsub lib/cloud)
-dkron_integration_test(incidents TIMEOUT 400 CORES 0.3 SECONDS 85
+dkron_integration_test(pubsub TIMEOUT 180 SOURCES extensions/executor/pubsub lib/cloud)
+dkron_integration_test(incidents TIMEOUT 400
   SOURCES roles/leader/incidents roles/api/alerts core/state/alerts domain/alerts agent/health)
-dkron_integration_test(destination_access TIMEOUT 180 CORES 0.3 SECONDS 15 SOURCES roles/api/alerts domain/alerts)
-dkron_integration_test(receivers TIMEOUT 180 CORES 0.3 SECONDS 35 SOURCES extensions/notify domain/alerts)
-dkron_integration_test(http_receivers TIMEOUT 180 CORES 0.3 SECONDS 18
+dkron_integration_test(destination_access TIMEOUT 180 SOURCES roles/api/alerts domain/alerts)
+dkron_integration_test(receivers TIMEOUT 180 SOURCES extensions/notify domain/alerts)
+dkron_integration_test(http_receivers TIMEOUT 180
   SOURCES extensions/executor/http extensions/notify lib/net)
-dkron_integration_test(node_load TIMEOUT 180 CORES 0.3 SECONDS 15
+dkron_integration_test(node_load TIMEOUT 180
   SOURCES core/runner/slots core/state/nodes roles/api/nodes)
-dkron_integration_test(raft_stalls TIMEOUT 600 CORES 1.5 SECONDS 30 MEASURED)
-dkron_integration_test(stalls TIMEOUT 400 CORES 1.5 SECONDS 30 MEASURED)
+dkron_integration_test(raft_stalls TIMEOUT 600 MEASURED)
+dkron_integration_test(stalls TIMEOUT 400 MEASURED)
 dkron_integration_test(slow_clients TIMEOUT 120 MEASURED)
 set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures start lag.
 

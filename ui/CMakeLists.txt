@@ -50,10 +50,8 @@ if(DKRON_TESTS)
   add_test(NAME ui.first_paint COMMAND ${DKRON_NPM} run --silent test:browser -- first-paint WORKING_DIRECTORY ${source})
   set_tests_properties(ui.first_paint PROPERTIES
     TIMEOUT 180 LABELS "ui;measured" RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-  set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui COST 30)
-  set_tests_properties(ui.browser PROPERTIES
-    TIMEOUT 1500 LABELS "ui;cores=1.2" COST 200
-    ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
+  set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui)
+  set_tests_properties(ui.browser PROPERTIES TIMEOUT 1500 LABELS ui ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
   dkron_test_inputs(ui.unit NEEDS ui_packages SOURCES ui roles/api/openapi.json)
   dkron_test_inputs(ui.browser SOURCES ui extensions/oidc roles/api/pages)
   add_test(NAME docs.search COMMAND ${DKRON_NODE} manual/search.test.js ${DKRON_MANUAL} WORKING_DIRECTORY ${source})

@@ -9,8 +9,8 @@ add_dependencies(dkron_bench dkron)
 
 if(DKRON_TESTS)
   add_dependencies(dkron_bench dkron_test_plugins)
-  # The tests never run the benchmarks, and only check that they still compile.
-  add_library(dkron_bench_check OBJECT ${sources})
+  # No test runs the benchmarks, so `./dev lint` checks that they still compile.
+  add_library(dkron_bench_check OBJECT EXCLUDE_FROM_ALL ${sources})
   target_link_libraries(dkron_bench_check PRIVATE ${libraries} dkron_unoptimised GTest::gmock)
   dkron_take_headers(dkron_bench_check dkron_test_headers)
 endif()

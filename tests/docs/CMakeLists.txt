@@ -11,7 +11,6 @@ set_property(TEST docs.examples APPEND PROPERTY ENVIRONMENT DKRON_TEST_PLUGINS=$
 dkron_docs_test(links links.py)
 dkron_docs_test(structure structure.py)
 dkron_docs_test(tutorial test_tutorial.py)
-set_tests_properties(docs.tutorial PROPERTIES LABELS "docs;cores=0.3" COST 45)
 
 dkron_test_inputs(docs.reference SOURCES docs/reference domain/config domain/model tools/cli agent/metrics)
 dkron_test_inputs(docs.examples NEEDS dkron_test_plugins SOURCES README.md docs examples tests/plugins)

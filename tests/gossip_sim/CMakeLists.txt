@@ -6,7 +6,7 @@ dkron_take_headers(dkron_gossip_sim dkron_common_headers)
 target_link_libraries(dkron_gossip_sim PRIVATE dkron_gossip_cluster dkron_warnings)
 add_test(NAME sim.gossip COMMAND dkron_gossip_sim --members=200 --seconds=10 --seed=1)
 add_test(NAME sim.gossip_small COMMAND dkron_gossip_sim --members=12 --seconds=30 --seed=1)
-set_tests_properties(sim.gossip sim.gossip_small PROPERTIES TIMEOUT 1800 LABELS "sim;batch" COST 50)
+set_tests_properties(sim.gossip sim.gossip_small PROPERTIES TIMEOUT 1800 LABELS "sim;batch")
 # The long variants, run by ./dev soak.
 add_test(NAME soak.gossip CONFIGURATIONS soak COMMAND dkron_gossip_sim --members=200 --minutes=5 --profile)
 add_test(NAME soak.gossip_large CONFIGURATIONS soak

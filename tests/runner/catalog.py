@@ -77,8 +77,6 @@ def parse_test(test: dict[str, Any]) -> Job:
         directory=pathlib.Path(properties["WORKING_DIRECTORY"]),
         environment=environment,
         labels=labels,
-        cores=max(map(float, read_labels(labels, "cores")), default=1.0),
-        expected_s=properties.get("COST", 0.0),
         timeout_s=float(case_limit_s) + CLEANUP_S if case_limit_s else properties.get("TIMEOUT"),
         skip_status=properties.get("SKIP_RETURN_CODE"),
         runs_alone=properties.get("RUN_SERIAL", False))

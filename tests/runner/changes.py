@@ -6,6 +6,7 @@ Contents are compared, so it makes no difference whether an edit is committed, a
 import hashlib
 import os
 import pathlib
+import shutil
 import subprocess
 
 from catalog import Job
@@ -22,6 +23,12 @@ def git(root: pathlib.Path, *arguments: str) -> str:
     if result.returncode:
         raise SystemExit(f"./dev check needs git to find your changes, and git {arguments[0]} failed: {result.stderr}")
     return result.stdout
+
+
+def is_checkout(root: pathlib.Path) -> bool:
+    """False also if git refuses the checkout, as it does one that belongs to another user."""
+    return bool((root / ".git").exists() and shutil.which("git")
+                and subprocess.run(["git", "-C", str(root), "rev-parse"], capture_output=True).returncode == 0)
 
 
 def read_working_tree(root: pathlib.Path) -> Snapshot:

@@ -4,11 +4,10 @@ import argparse
 import pathlib
 import sys
 
-from catalog import ROOT, Job, read_tests
+from catalog import ROOT, Job
 from changes import Baseline, find_changed, read_commit, read_declarations, read_working_tree
 from impact import Impact
 from passes import Passes
-from programs import read_link_inputs
 from run import Run, run_to_end
 from suites import CHECK, Suite, plan_stages
 
@@ -40,7 +39,7 @@ def check(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -> bo
     files = read_working_tree(root)
     declarations = read_declarations(suite.list_tests() if arguments.pattern else tests)
     baseline = Baseline(root, suite.build, declarations)
-    impact = Impact(root, read_tests(suite.build, ["-C", "soak"]), read_link_inputs(suite.build))
+    impact = Impact(root, suite.build)
     if arguments.all or arguments.pattern:
         reasons = {job.name: "requested" for job in tests}
     else:
@@ -56,8 +55,8 @@ def check(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -> bo
             print(f"{name:36}{reason}")
         return True
     stages = plan_stages([job for job in tests if job.name in reasons])
-    passes = None if arguments.pattern else Passes(suite.build, files, impact)
-    has_passed = run_to_end(Run(suite, stages, passes=passes))
+    passes = Passes(suite.build, files, impact.find_inputs, repeats=bool(arguments.pattern))
+    has_passed = run_to_end(Run(suite, stages, passes))
     if has_passed and not arguments.pattern and not arguments.since:
         baseline.move_to(files, declarations)
     return has_passed

@@ -10,19 +10,22 @@ import pathlib
 import re
 from collections.abc import Iterable
 
-from catalog import Job, read_labels
-from programs import find_source_directory
+from catalog import Job, read_labels, read_tests
+from programs import find_source_directory, read_link_inputs
 
 SUPPORT = "tests/integration/support"
 PRODUCT = ("src/", "proto/")
 # No test of `./dev check` depends on these. A changed declaration selects only its own test.
 UNTESTED = (".ci/", ".clang-", ".dockerignore", ".flake8", ".gitignore", ".shellcheckrc", "Containerfile", "LICENSE",
             "deploy/", "tests/CMakeLists.txt", "tests/arm64/", "tests/bench/", "tests/hosts/", "tests/peers/",
-            "tests/docs/CMakeLists.txt", "tests/tsan")
+            "tests/docs/CMakeLists.txt", "tests/tsan", "tests/unit/")
 # The cases of a unit test, which no other program contains.
 UNIT_TEST_FILE = re.compile(r"^src/.*(_test\.cpp$|_test_main\.cpp$|/testdata/)")
 # Helpers that unit tests share, and that dkron does not contain.
 UNIT_TEST_HELPER = re.compile(r"^src/.*/test_[a-z_]+\.(cpp|h)$")
+# These affect a script, or a C++ test, only if it runs, imports or links them.
+CODE_OF_OTHER_TESTS = re.compile(r"^(tests/.*(/test_\w+\.py|\.cpp|\.h)|src/.*_test\.cpp)$")
+CODE_OF_OTHER_PROGRAMS = re.compile(r"^(?!.*/(testdata|seeds|golden)/).*\.(py|cpp|h)$")
 IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.MULTILINE)
 
 
@@ -54,9 +57,10 @@ def find_scripts(root: pathlib.Path, job: Job) -> set[str]:
 
 
 class Impact:
-    """`tests` are all declared tests, including those that the suite leaves out."""
+    """Knows all declared tests, including those that the suite leaves out."""
 
-    def __init__(self, root: pathlib.Path, tests: list[Job], link_inputs: dict[str, list[str]]) -> None:
+    def __init__(self, root: pathlib.Path, build: pathlib.Path) -> None:
+        tests, link_inputs = read_tests(build, ["-C", "soak"]), read_link_inputs(build)
         self.named: dict[str, tuple[str, ...]] = {}
         self.own_directory: dict[str, tuple[str, ...]] = {}
         for job in tests:
@@ -79,6 +83,12 @@ class Impact:
         if not job.is_compiled and not read_labels(job.labels, "source"):
             return sorted(paths)
         return sorted(path for path in paths if self.affects_everything(path) or self.names(job, path))
+
+    def find_possible_inputs(self, job: Job, paths: Iterable[str]) -> list[str]:
+        """Like `find_inputs`, but assumes that a test reads any file other than code, whatever it declares."""
+        paths = list(paths)
+        code = CODE_OF_OTHER_PROGRAMS if job.is_compiled else CODE_OF_OTHER_TESTS
+        return sorted({*self.find_inputs(job, paths), *(path for path in paths if not code.match(path))})
 
     def names(self, job: Job, path: str) -> bool:
         if not is_below(path, self.named[job.name]):

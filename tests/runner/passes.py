@@ -1,43 +1,59 @@
-"""Remembers each pass of `./dev check` under a hash of everything that the test depends on."""
+"""Remembers each pass of a test under a hash of everything that the test depends on."""
 
 import hashlib
 import json
 import os
 import pathlib
+from collections.abc import Callable, Iterable
 
 from catalog import Job
 from changes import Snapshot
-from impact import Impact
 from programs import read_link_inputs
 from records import read_record, write_record
 
+# The prefixes of the variables that choose a test's tools, cases, sizes or random numbers.
+VARIABLES = ("PATH", "SEED", "ROUNDS", "DKRON_", "GTEST_", "TEST_")
+# It changes with the version of any library or tool of the system.
+INSTALLED_PACKAGES = pathlib.Path("/var/lib/dpkg/status")
+
 
 class Passes:
-    def __init__(self, build: pathlib.Path, files: Snapshot, impact: Impact) -> None:
+    """`find_inputs` returns those of the given files that a test depends on. With `repeats`, no test counts as passed."""
+
+    def __init__(self, build: pathlib.Path, files: Snapshot, find_inputs: Callable[[Job, Iterable[str]], list[str]],
+                 repeats: bool = False) -> None:
         self.build = build
         self.files = files
-        self.impact = impact
+        self.find_inputs = find_inputs
+        self.repeats = repeats
         self.link_inputs = read_link_inputs(build)
         self.path = build / "test-passes.json"
         self.recorded = read_record(self.path)
         self.keys: dict[str, str] = {}
-        self.object_hashes: dict[str, str] = {}
+        self.hashes: dict[pathlib.Path, str] = {}
+        self.machine = [os.getuid(), sorted(item for item in os.environ.items() if item[0].startswith(VARIABLES)),
+                        INSTALLED_PACKAGES.exists() and self.hash_file(INSTALLED_PACKAGES)]
 
     def has_passed(self, job: Job) -> bool:
         """Call it when the test's targets are built, and before the test starts."""
         objects = [path for target in job.targets for path in self.link_inputs.get(target, [])]
-        inputs = [job.command, job.environment, os.environ.get("SEED"),
-                  [(path, self.files[path]) for path in self.impact.find_inputs(job, self.files)],
-                  [self.hash_object(path) for path in objects]]
+        inputs = [job.command, job.environment, self.machine,
+                  [(path, self.files[path]) for path in self.find_inputs(job, self.files)],
+                  [self.hash_file(self.build / path) for path in objects]]
         self.keys[job.name] = hashlib.sha256(json.dumps(inputs).encode()).hexdigest()
-        return self.recorded.get(job.name) == self.keys[job.name]
+        return not self.repeats and self.recorded.get(job.name) == self.keys[job.name]
 
     def record(self, job: Job) -> None:
         self.recorded[job.name] = self.keys[job.name]
         write_record(self.path, self.recorded)
 
-    def hash_object(self, path: str) -> str:
-        if path not in self.object_hashes:
-            with (self.build / path).open("rb") as file:
-                self.object_hashes[path] = hashlib.file_digest(file, "sha1").hexdigest()
-        return self.object_hashes[path]
+    def forget(self, job: Job) -> None:
+        """Call it after a failure, which an earlier pass with the same inputs must not hide."""
+        if self.recorded.pop(job.name, None):
+            write_record(self.path, self.recorded)
+
+    def hash_file(self, path: pathlib.Path) -> str:
+        if path not in self.hashes:
+            with path.open("rb") as file:
+                self.hashes[path] = hashlib.file_digest(file, "sha1").hexdigest()
+        return self.hashes[path]

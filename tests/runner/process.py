@@ -1,5 +1,6 @@
 """Runs one job as a process, with a time limit, and measures it."""
 
+import collections
 import contextlib
 import dataclasses
 import os
@@ -33,6 +34,22 @@ class Result:
         return self.verdict not in ("passed", "recorded", "skipped")
 
 
+def open_descendants(pid: int) -> list[int]:
+    """Returns a pidfd of each, which cannot come to mean another process, as its ID can."""
+    children = collections.defaultdict(list)
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError, IndexError):
+            parent = pathlib.Path(f"/proc/{name}/stat").read_bytes().rpartition(b")")[2].split()[1]
+            children[int(parent)].append(int(name))
+    descriptors, pending = [], children.pop(pid, [])
+    while pending:
+        child = pending.pop()
+        pending += children.pop(child, [])
+        with contextlib.suppress(OSError):
+            descriptors.append(os.pidfd_open(child))
+    return descriptors
+
+
 class Process:
     """Calls `on_exit` exactly once, on another thread."""
 
@@ -41,6 +58,7 @@ class Process:
         self.log = log
         self.exited = threading.Event()
         self.has_timed_out = False
+        self.descendants: list[int] = []
         self.started_at = time.monotonic()
         # Through a shell, so that a missing program is an ordinary failure with a message in the log.
         prefix = LOWEST_PRIORITY if job.is_batch else ["sh", "-c", 'exec "$@"', "sh"]
@@ -53,6 +71,10 @@ class Process:
 
     def stop(self) -> None:
         """Asks the job to exit and kills it if it does not. Returns at once."""
+        # Servers have sessions of their own, so they are found while the job is still their ancestor.
+        if not self.exited.is_set():
+            self.descendants += open_descendants(self.child.pid)
+
         def escalate() -> None:
             for number in (signal.SIGTERM, signal.SIGKILL):
                 if self.exited.is_set():
@@ -79,6 +101,10 @@ class Process:
         _, status, usage = os.wait4(self.child.pid, 0)
         self.child.returncode = os.waitstatus_to_exitcode(status)
         self.exited.set()
+        for descriptor in self.descendants:
+            with contextlib.suppress(OSError):
+                signal.pidfd_send_signal(descriptor, signal.SIGKILL)
+            os.close(descriptor)
         verdict = {0: "passed", self.job.skip_status: "skipped"}.get(self.child.returncode, "FAILED")
         return Result(self.job, "TIMEOUT" if self.has_timed_out else verdict, time.monotonic() - self.started_at,
                       usage.ru_utime + usage.ru_stime, self.log)

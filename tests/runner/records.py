@@ -17,5 +17,6 @@ def read_record(path: pathlib.Path) -> dict[str, Any]:
 def write_record(path: pathlib.Path, record: dict[str, Any]) -> None:
     """Replaces the file atomically, because a run can be killed at any moment."""
     temporary = path.with_suffix(f".{os.getpid()}")
-    temporary.write_text(json.dumps(record, indent=0, sort_keys=True))
+    lines = (f"{json.dumps(key)}: {json.dumps(record[key], sort_keys=True)}" for key in sorted(record))
+    temporary.write_text("{\n" + ",\n".join(lines) + "\n}\n")
     temporary.replace(path)

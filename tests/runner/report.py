@@ -27,8 +27,10 @@ def print_summary(results: list[Result], wall_s: float) -> None:
         print(f"{result.verdict:8}{result.job.name}  {result.log}{find_cause(result)}")
     passed = sum(result.verdict == "passed" and "build" not in result.job.labels for result in results)
     recorded = sum(result.verdict == "recorded" for result in results)
-    print(f"{passed} passed, {len(failed)} failed" + (f", {len(skipped)} skipped" if skipped else "")
-          + (f", {recorded} unchanged since they passed" if recorded else ""), flush=True)
+    if recorded:
+        print(f"Tests that were skipped because nothing has changed since they passed: {recorded}")
+    not_run = len(skipped) + recorded
+    print(f"{passed} passed, {len(failed)} failed" + (f", {not_run} skipped" if not_run else ""), flush=True)
 
 
 def find_cause(result: Result) -> str:

@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import pathlib
 import queue
 import random
 import signal
@@ -9,7 +10,9 @@ import sys
 import time
 
 import report
-from catalog import Job
+from catalog import ROOT, Job
+from changes import is_checkout, read_working_tree
+from impact import Impact
 from passes import Passes
 from process import Process, Result
 from schedule import find_next
@@ -20,14 +23,13 @@ from timings import Timings
 class Run:
     """One run of a suite. No job is ever started twice. With `passes`, a test that has passed before is left out."""
 
-    def __init__(self, suite: Suite, stages: list[Stage], draws_seeds: bool = False,
-                 passes: Passes | None = None) -> None:
+    def __init__(self, suite: Suite, stages: list[Stage], passes: Passes | None = None) -> None:
         self.suite = suite
         self.stages = list(stages)
         self.cores = len(os.sched_getaffinity(0))
-        self.draws_seeds = draws_seeds
+        self.draws_seeds = suite.is_soak and not os.environ.get("SEED")
         self.passes = passes
-        self.timings = Timings(suite.build)
+        self.timings = Timings(suite.build / ("soak-times.json" if suite.is_soak else "test-times.json"))
         self.logs = suite.build / "test-logs"
         self.waiting: list[Job] = []
         self.running: dict[str, Process] = {}
@@ -80,6 +82,8 @@ class Run:
         del self.running[result.job.name]
         self.results.append(result)
         report.print_result(result)
+        if self.passes and result.has_failed and not self.is_interrupted:
+            self.passes.forget(result.job)
         # A test that was asked to stop may exit with status 0 before its last case.
         if result.verdict != "passed" or self.is_interrupted:
             return
@@ -102,18 +106,23 @@ def run_to_end(run: Run) -> bool:
     return has_run_tests and not run.is_interrupted and not any(result.has_failed for result in results)
 
 
-def main() -> int:
+def parse_arguments(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("suite", choices=SUITES)
-    parser.add_argument("-R", dest="pattern", help="run only the tests whose names match this regular expression")
-    arguments = parser.parse_args()
+    parser.add_argument("-R", dest="pattern", help="run the tests whose names match, even if they have passed before")
+    parser.add_argument("--all", action="store_true", help="also run the tests that have passed before")
+    return parser.parse_args(words)
 
-    suite = SUITES[arguments.suite]
-    stages = plan_stages(suite.list_tests(arguments.pattern),
-                         builds_all=arguments.suite == "release" and not arguments.pattern)
-    draws_seeds = arguments.suite == "soak" and not os.environ.get("SEED")
-    return 0 if run_to_end(Run(suite, stages, draws_seeds)) else 1
+
+def run_suite(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -> bool:
+    stages = plan_stages(suite.list_tests(arguments.pattern))
+    passes = None
+    if not suite.is_soak and is_checkout(root):
+        passes = Passes(suite.build, read_working_tree(root), Impact(root, suite.build).find_possible_inputs,
+                        repeats=arguments.all or bool(arguments.pattern))
+    return run_to_end(Run(suite, stages, passes))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    given = parse_arguments(sys.argv[1:])
+    sys.exit(0 if run_suite(ROOT, SUITES[given.suite], given) else 1)

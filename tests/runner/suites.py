@@ -5,8 +5,11 @@ import pathlib
 from collections.abc import Callable
 
 from catalog import ROOT, Job, read_labels, read_tests, reconfigure
+from timings import Timings
 
 BUILDS = ROOT / "build"
+# A copy of build/release/test-times.json. It counts until a build directory has measured a test itself.
+COMMITTED_TIMES = ROOT / "tests/runner/times.json"
 # These start as soon as the program is built, while the unit tests are still being compiled.
 EARLY_LABELS = {"integration", "ui", "docs", "static"}
 # The directories of tests/integration that also run under TSan.
@@ -30,8 +33,12 @@ class Stage:
 class Suite:
     build: pathlib.Path
     includes: Callable[[Job], bool]
-    slowdown: float = 1.0  # Of dkron in this build. It scales the declared cores and the time limits.
-    ctest_arguments: tuple[str, ...] = ()
+    slowdown: float = 1.0  # Of dkron in this build. It scales the committed use of cores and the time limits.
+    is_soak: bool = False  # The tests get their full sizes and new seeds.
+
+    @property
+    def ctest_arguments(self) -> list[str]:
+        return ["-C", "soak"] if self.is_soak else []
 
     def list_tests(self, pattern: str | None = None) -> list[Job]:
         reconfigure(self.build)
@@ -40,8 +47,12 @@ class Suite:
 
     def load_tests(self, names: set[str]) -> list[Job]:
         """Call it after the build, when CTest knows the commands."""
-        jobs = [job for job in read_tests(self.build, list(self.ctest_arguments)) if job.name in names]
+        jobs = [job for job in read_tests(self.build, self.ctest_arguments) if job.name in names]
+        committed = Timings(COMMITTED_TIMES)
         for job in jobs:
+            committed.apply(job)
+            if self.is_soak:
+                job.environment["DKRON_SOAK"] = "1"
             if job.runs_dkron and self.slowdown != 1:
                 slow_down(job, self.slowdown)
         return jobs
@@ -70,17 +81,14 @@ SUITES = {
     "release": Suite(BUILDS / "release", lambda job: True),
     "asan": Suite(BUILDS / "asan", lambda job: job.is_compiled),
     "tsan": Suite(BUILDS / "tsan", is_in_tsan, slowdown=3),
-    "soak": Suite(BUILDS / "release", lambda job: bool(job.labels & {"soak", "unit"}), ctest_arguments=("-C", "soak")),
+    "soak": Suite(BUILDS / "release", lambda job: bool(job.labels & {"soak", "unit"}), is_soak=True),
 }
 
 
-def plan_stages(tests: list[Job], builds_all: bool = False) -> list[Stage]:
-    """With `builds_all`, the last stage also compiles what no test runs, such as the benchmarks."""
+def plan_stages(tests: list[Job]) -> list[Stage]:
     def make_stage(name: str, jobs: list[Job]) -> Stage:
         return Stage(name, sorted({target for job in jobs for target in job.targets}), {job.name for job in jobs})
 
     early = make_stage("program", [job for job in tests if job.labels & EARLY_LABELS])
     late = make_stage("tests", [job for job in tests if not job.labels & EARLY_LABELS])
-    if builds_all:
-        late.targets = ["all"]
     return [stage for stage in (early, late) if stage.tests]

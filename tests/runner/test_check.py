@@ -1,13 +1,16 @@
-"""What `./dev check` selects, builds and remembers, in a small repository with a real build."""
+"""What `./dev check` and `./dev test` select, build and remember, in a small repository with a real build."""
 
 import contextlib
 import io
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
+import run
 from catalog import ROOT
 from check import check, parse_arguments
 from suites import Suite, is_in_check
@@ -58,7 +61,7 @@ ALWAYS = {"life", "links"}
 EVERYTHING = ALWAYS | {"runs", "schedules", "unit.cron", "unit.state"}
 
 
-class Check(unittest.TestCase):
+class Repository(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.build = self.root / "build"
@@ -81,6 +84,12 @@ class Check(unittest.TestCase):
         self.git("add", ".")
         self.git("commit", "--message=change")
 
+
+def find_started(output):
+    return set(re.findall(r"^(?:passed|FAILED) +(?!build)(\S+) .* CPU$", output, re.MULTILINE))
+
+
+class Check(Repository):
     def check(self, *words, passes=True):
         with contextlib.redirect_stdout(io.StringIO()) as output:
             has_passed = check(self.root, Suite(self.build, is_in_check), parse_arguments(list(words)))
@@ -91,7 +100,7 @@ class Check(unittest.TestCase):
         return set(re.findall(r"^([a-z.]+)  ", self.check("--list", *words), re.MULTILINE))
 
     def started(self, *words, passes=True):
-        return set(re.findall(r"^(?:passed|FAILED) +(?!build)(\S+) .* CPU$", self.check(*words, passes=passes), re.M))
+        return find_started(self.check(*words, passes=passes))
 
     def test_each_kind_of_file_selects_its_tests(self):
         self.assertEqual(self.selected(), {"life"})
@@ -161,6 +170,47 @@ class Check(unittest.TestCase):
         self.assertFalse((self.build / "dkron").exists())
         self.assertEqual(self.selected(), ALWAYS | {"schedules"})
         self.check("-R", "nothing", passes=False)
+
+
+class Test(Repository):
+    SCRIPTS = ALWAYS | {"runs", "schedules", "stalls"}
+    ALL = EVERYTHING | SCRIPTS
+
+    def started(self, *words, passes=True):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            has_passed = run.run_suite(self.root, Suite(self.build, lambda _: True),
+                                       run.parse_arguments(["release", *words]))
+        self.output = output.getvalue()
+        self.assertEqual(has_passed, passes, self.output)
+        return find_started(self.output)
+
+    def test_a_second_run_skips_what_cannot_have_changed(self):
+        self.assertEqual(self.started(), self.ALL)
+        self.assertEqual(self.started(), set())
+        self.assertTrue(self.output.endswith("\n0 passed, 0 failed, 7 skipped\n"), self.output)
+        self.assertEqual(self.started("--all"), self.ALL)
+        self.assertEqual(self.started("-R", "runs"), {"runs"})
+        for name, text, expected in (("src/state/state.c", "int state = 2;\n", self.ALL),
+                                     ("src/cron/cron_test.cpp", "", {"links", "unit.cron"}),
+                                     ("tests/integration/support/harness.py", "edited", self.SCRIPTS),
+                                     ("docs/a.md", "Only one test declares that it reads this.", self.ALL)):
+            with self.subTest(name):
+                self.write(name, text)
+                self.assertEqual(self.started(), expected)
+        with unittest.mock.patch.dict("os.environ", SEED="another"):
+            self.assertEqual(self.started(), self.ALL)
+
+    def test_a_failure_ends_an_earlier_pass(self):
+        self.write("tests/runs.py", "test ! -e broken\n")
+        self.started()
+        self.write("build/broken", "")
+        self.started("-R", "runs", passes=False)
+        self.assertEqual(self.started(passes=False), {"runs"})
+
+    def test_outside_a_checkout_everything_runs(self):
+        shutil.rmtree(self.root / ".git")
+        for _ in range(2):
+            self.assertEqual(self.started(), self.ALL)
 
 
 if __name__ == "__main__":

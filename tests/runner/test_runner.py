@@ -2,14 +2,18 @@
 
 import contextlib
 import io
+import os
 import pathlib
+import queue
+import select
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 import report
 from catalog import Job
-from process import Result
+from process import Process, Result
 from run import Run
 from schedule import find_next
 from suites import SUITES, Stage, Suite, is_in_check, plan_stages
@@ -45,22 +49,22 @@ class Schedule(unittest.TestCase):
 
 class MeasuredTimes(unittest.TestCase):
     def setUp(self):
-        self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "test-times.json"
 
     def schedule_after(self, *runs, **fields):
-        """The cores and the seconds of a test that declares 0.7 and 5, after runs with these wall and CPU times."""
+        """The cores and the seconds of a test that starts with 0.7 and 5, after runs with these wall and CPU times."""
         test = job("test", cores=0.7, expected_s=5, **fields)
         for wall_s, cpu_s in runs:
-            Timings(self.build).save(Result(test, "passed", wall_s, cpu_s, self.build))
-        Timings(self.build).apply(test)
+            Timings(self.file).save(Result(test, "passed", wall_s, cpu_s, self.file))
+        Timings(self.file).apply(test)
         return round(test.cores, 2), test.expected_s
 
-    def test_the_declared_values_count_until_there_is_a_measurement(self):
+    def test_the_earlier_values_count_until_there_is_a_measurement(self):
         self.assertEqual(self.schedule_after(), (0.7, 5))
         self.assertEqual(self.schedule_after((100, 40)), (0.5, 100))
 
     def test_a_damaged_file_is_ignored(self):
-        (self.build / "test-times.json").write_text('{"test": ')
+        self.file.write_text('{"test": ')
         self.assertEqual(self.schedule_after(), (0.7, 5))
 
     def test_a_run_on_a_busy_machine_barely_lowers_the_reservation(self):
@@ -84,9 +88,9 @@ class Suites(unittest.TestCase):
         self.assertEqual(plan_stages([self.STATE]), [Stage("tests", ["state_test"], {"unit.state"})])
         self.assertEqual(plan_stages([self.RUNS]), [Stage("program", ["dkron"], {"runs"})])
 
-    def test_the_whole_suite_builds_the_program_and_then_everything(self):
-        stages = plan_stages([self.STATE, self.RUNS], builds_all=True)
-        self.assertEqual([stage.targets for stage in stages], [["dkron"], ["all"]])
+    def test_the_whole_suite_builds_the_program_and_then_the_unit_tests(self):
+        stages = plan_stages([self.STATE, self.RUNS])
+        self.assertEqual([stage.targets for stage in stages], [["dkron"], ["state_test"]])
 
     def test_measured_tests_run_only_on_the_release_build(self):
         measured = job("stalls", labels={"integration", "subject=runs", "measured"})
@@ -96,6 +100,21 @@ class Suites(unittest.TestCase):
     def test_tsan_runs_some_subjects_of_the_integration_tests(self):
         tests = [self.RUNS, self.STATE, job("jobs", labels={"integration", "subject=jobs"})]
         self.assertEqual(list(filter(SUITES["tsan"].includes, tests)), [self.RUNS, self.STATE])
+
+
+class Stopping(unittest.TestCase):
+    def test_a_stopped_job_leaves_no_process_in_another_session(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        os.mkfifo(directory / "pipe")
+        command = ["sh", "-c", "setsid sh -c 'echo started; exec sleep 300' >pipe & wait"]
+        exits = queue.SimpleQueue()
+        process = Process(Job("test", command, directory), directory / "log", exits.put)
+        with (directory / "pipe").open("rb", buffering=0) as pipe:
+            self.assertEqual(pipe.readline(), b"started\n")
+            process.stop()
+            self.assertEqual(exits.get(timeout=60).verdict, "FAILED")
+            self.assertTrue(select.select([pipe], [], [], 60)[0], "the process still holds the pipe")
+            self.assertEqual(pipe.read(), b"")
 
 
 PROJECT = """
@@ -117,11 +136,14 @@ set_tests_properties(hangs chatters PROPERTIES TIMEOUT 2)
 
 
 class WholeRuns(unittest.TestCase):
-    def run_project(self, target):
+    def configure(self):
         source = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (source / "CMakeLists.txt").write_text(PROJECT)
         self.build = source / "build"
         subprocess.run(["cmake", "-G", "Ninja", "-S", source, "-B", self.build], check=True, capture_output=True)
+
+    def run_project(self, target):
+        self.configure()
         with contextlib.redirect_stdout(io.StringIO()) as output:
             suite = Suite(self.build, lambda _: True)
             results = Run(suite, [Stage("sample", [target], {test.name for test in suite.list_tests()})]).run()
@@ -134,11 +156,20 @@ class WholeRuns(unittest.TestCase):
         self.assertEqual(verdicts, {"build.sample": "passed", "passes": "passed", "fails": "FAILED",
                                     "skips": "skipped", "hangs": "TIMEOUT", "chatters": "TIMEOUT", "missing": "FAILED"})
         self.assertGreater(self.wall_s["chatters"], 3, "output restarts the timeout")
-        self.assertEqual(list(Timings(self.build).times), ["passes"])
+        self.assertEqual(list(Timings(self.build / "test-times.json").times), ["passes"])
         self.assertRegex(output, r"CPU: \d+ s in total")
         self.assertEqual((self.build / "attempts").read_text(), "the reason\n")
         self.assertIn("==== FAILED fails\nthe reason\n", output)
         self.assertTrue(output.endswith("\n1 passed, 4 failed, 1 skipped\n"), output)
+
+    def test_the_committed_times_schedule_a_new_build_and_the_soak_asks_for_full_sizes(self):
+        self.configure()
+        times = self.build / "committed.json"
+        times.write_text('{"passes": {"wall_s": 100, "cpu_s": 20}}')
+        with unittest.mock.patch("suites.COMMITTED_TIMES", times):
+            for is_soak in (False, True):
+                [test] = Suite(self.build, lambda _: True, is_soak=is_soak).load_tests({"passes"})
+                self.assertEqual((test.cores, test.expected_s, "DKRON_SOAK" in test.environment), (0.25, 100, is_soak))
 
     def test_a_failed_build_is_a_failure_and_starts_no_test(self):
         verdicts, output = self.run_project("broken")

@@ -1,4 +1,4 @@
-"""The measured times of each test, which replace the declared ones in scheduling."""
+"""The measured times of each test, by which the tests are scheduled."""
 
 import pathlib
 
@@ -15,8 +15,8 @@ MAX_WALL_GROWTH = 1.1
 
 
 class Timings:
-    def __init__(self, build: pathlib.Path) -> None:
-        self.path = build / "test-times.json"
+    def __init__(self, path: pathlib.Path) -> None:
+        self.path = path
         self.times = read_record(self.path)
 
     def apply(self, job: Job) -> None:
