@@ -108,6 +108,10 @@ class Engine:
         return json.loads(done.stdout) if done.returncode == 0 and done.stdout else None
 
     def containers(self):
+        """Waits for the list, because a request to Podman can fail while a container exits."""
+        return eventually(lambda: (found := self.try_containers()) is not None and [found], "the containers")[0]
+
+    def try_containers(self):
         return self.request("GET", "/containers/json?all=1")
 
     def start(self):
@@ -115,7 +119,7 @@ class Engine:
 
         def is_ready():
             self.test.assertIsNone(self.process.poll(), (self.directory / "log").read_text())
-            return self.containers() is not None
+            return self.try_containers() is not None
 
         eventually(is_ready, "the engine is ready", 2 * DEADLINE_S)
 
@@ -128,7 +132,7 @@ class Engine:
     def close(self):
         for process in self.processes:
             process.send_signal(signal.SIGCONT)
-        for container in self.containers() or []:
+        for container in self.try_containers() or []:
             self.request("DELETE", f"/containers/{container['Id']}?force=1")
         for process in reversed(self.processes):
             process.terminate()
