@@ -79,7 +79,7 @@ endif()
 
 # For test code: optimising it takes much longer than running it. The libraries under test stay optimised.
 add_library(dkron_unoptimised INTERFACE)
-target_compile_options(dkron_unoptimised INTERFACE -O0)
+target_compile_options(dkron_unoptimised INTERFACE -O0 $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-ffold-simple-inlines>)
 
 add_library(dkron_warnings INTERFACE)
 target_compile_options(dkron_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)

@@ -5,6 +5,10 @@ option(DKRON_PRECOMPILE "Precompile the headers that most files include" ON)
 # The files of a target are compiled as one unit, which instantiates the templates that they share once. All of them, not
 # batches: which names clash must not depend on the number of files. The preset `debug` compiles each file by itself.
 option(DKRON_UNITS "Compile the files of a target as one unit" ON)
+# Most of a test's code is templates that the tests of other folders instantiate too. Sharing programs halves the time of a
+# full build of the tests, but an edit recompiles more.
+string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release is_release)
+option(DKRON_SHARED_TESTS "Compile the unit tests and the fuzz tests into a few programs" ${is_release})
 include_directories(${PROJECT_SOURCE_DIR})
 if(DKRON_UNITS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC takes an included .cpp file for a header.
@@ -61,7 +65,7 @@ function(dkron_take_headers target from)
     return()
   endif()
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  if(NOT folder MATCHES ${DKRON_FOLDERS_WITHOUT_STORE})
+  if(NOT folder MATCHES ${DKRON_FOLDERS_WITHOUT_STORE} OR (DKRON_SHARED_TESTS AND from STREQUAL dkron_test_headers))
     string(APPEND from _with_store)
   endif()
   target_precompile_headers(${target} REUSE_FROM ${from})
@@ -100,7 +104,7 @@ endfunction()
 #
 # COLD code is on no path that runs for each execution or request. It gets little optimisation, which halves its compile
 # time. COLD_FOLDERS says the same of sub-folders. The sub-folders in UNITS are each compiled by themselves, so that an
-# edit recompiles less.
+# edit recompiles less. A release build does that only for hot code, because each unit repeats the shared templates.
 function(dkron_library name)
   cmake_parse_arguments(ARG "COLD" "" "COLD_FOLDERS;UNITS;SOURCES;OMIT;DEPS" ${ARGN})
   if(NOT ARG_SOURCES)
@@ -114,6 +118,9 @@ function(dkron_library name)
       set(unit ${folder})
     endif()
     if(ARG_COLD OR folder IN_LIST ARG_COLD_FOLDERS)
+      if(is_release)
+        set(unit main)
+      endif()
       set(unit ${unit}_cold)
     endif()
     list(APPEND units ${unit})
@@ -134,30 +141,76 @@ function(dkron_library name)
   set_property(GLOBAL APPEND PROPERTY DKRON_HOT_OBJECTS "$<FILTER:$<TARGET_OBJECTS:dkron_${name}>,EXCLUDE,_cold_unit>")
 endfunction()
 
-# dkron_test(<folder> [SOURCES ... | OMIT ...] [EXTRA ...] [DEPS ...]): the folder's unit tests, one program and one
-# ctest entry "unit.<folder>". Test data is read relative to the source tree (source_path()).
+# The programs of DKRON_SHARED_TESTS, and the folders of each. Folders that use the same types belong together.
+set(DKRON_SHARED_TEST_PROGRAMS core cluster extensions libraries)
+set(DKRON_TESTS_IN_core "^src/(core/|tools/simulate)")
+set(DKRON_TESTS_IN_cluster "^src/(agent|roles/|coordination/(cluster|recover|rpc|trust)|tools/cli)")
+set(DKRON_TESTS_IN_extensions "^src/(domain|extensions|tools)/")
+set(DKRON_TESTS_IN_libraries "^src/")
+
+# dkron_test_program(<target> <source>... DEPS ...)
+function(dkron_test_program target)
+  cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
+  dkron_unit(sources ${target} ${ARG_UNPARSED_ARGUMENTS})
+  add_executable(${target} ${sources})
+  target_link_libraries(${target} PRIVATE
+    ${ARG_DEPS} dkron_source_path dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
+  dkron_take_headers(${target} dkron_test_headers)
+endfunction()
+
+# dkron_test(<folder> [ALONE] [SOURCES ... | OMIT ...] [EXTRA ...] [DEPS ...] [DATA ...]): the folder's unit tests, as
+# the program <folder>_test and the ctest entry "unit.<folder>". With DKRON_SHARED_TESTS, that entry runs them from a
+# shared program, unless they need one ALONE. Test data is read relative to the source tree (source_path()).
 function(dkron_test name)
   if(NOT DKRON_TESTS)
     return()
   endif()
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;OMIT;EXTRA;DEPS;DATA" ${ARGN})
+  cmake_parse_arguments(ARG "ALONE" "TIMEOUT" "SOURCES;OMIT;EXTRA;DEPS;DATA" ${ARGN})
   if(NOT ARG_SOURCES)
     dkron_find_sources(ARG_SOURCES INCLUDE ${ARG_OMIT})
   endif()
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
-  dkron_unit(sources ${name}_test ${ARG_SOURCES} ${ARG_EXTRA})
-  add_executable(${name}_test ${sources})
-  target_link_libraries(${name}_test PRIVATE
-    ${ARG_DEPS} dkron_source_path dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
-  dkron_take_headers(${name}_test dkron_test_headers)
-  add_test(NAME unit.${name} COMMAND ${name}_test)
+  set(program ${name}_test)
+  set(arguments "")
+  dkron_test_program(${program} ${ARG_SOURCES} ${ARG_EXTRA} DEPS ${ARG_DEPS})
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(DKRON_SHARED_TESTS AND NOT ARG_ALONE AND folder MATCHES "^src/")
+    set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
+    foreach(shared ${DKRON_SHARED_TEST_PROGRAMS})
+      if(folder MATCHES ${DKRON_TESTS_IN_${shared}})
+        set(program ${shared}_tests)
+        break()
+      endif()
+    endforeach()
+    set(arguments ${folder})
+    foreach(source ${ARG_SOURCES} ${ARG_EXTRA})
+      get_filename_component(path ${source} ABSOLUTE)
+      set_property(GLOBAL APPEND PROPERTY DKRON_SOURCES_OF_${program} ${path})
+    endforeach()
+    set_property(GLOBAL APPEND PROPERTY DKRON_DEPS_OF_${program} ${ARG_DEPS})
+  endif()
+  add_test(NAME unit.${name} COMMAND ${program} ${arguments})
   set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS unit)
   # DATA names the files that the tests read from outside the folders that they link.
-  dkron_test_inputs(unit.${name} NEEDS ${name}_test SOURCES ${ARG_DATA})
+  dkron_test_inputs(unit.${name} NEEDS ${program} SOURCES ${ARG_DATA})
   if(DKRON_SANITIZE STREQUAL "thread")
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT 900
       ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan/tsan.supp")
   endif()
+endfunction()
+
+# Call it after the last dkron_test().
+function(dkron_add_shared_tests)
+  if(NOT DKRON_TESTS OR NOT DKRON_SHARED_TESTS)
+    return()
+  endif()
+  foreach(shared ${DKRON_SHARED_TEST_PROGRAMS})
+    get_property(sources GLOBAL PROPERTY DKRON_SOURCES_OF_${shared}_tests)
+    get_property(libraries GLOBAL PROPERTY DKRON_DEPS_OF_${shared}_tests)
+    list(REMOVE_DUPLICATES sources)
+    list(REMOVE_DUPLICATES libraries)
+    dkron_test_program(${shared}_tests ${sources} ${PROJECT_SOURCE_DIR}/tests/unit/main.cpp DEPS ${libraries})
+  endforeach()
 endfunction()

@@ -19,15 +19,29 @@ foreach(name outbox findings node_report store security secrets journal reaper c
              due_index owed alerts)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()
-add_library(dkron_proto STATIC ${MESSAGES})
+# The messages that no execution needs are cold (see dkron_library), and share one unit. Each generated file has the same
+# private names.
+set(hot ${MESSAGES})
+list(FILTER hot INCLUDE REGEX "/(store|journal|dispatch|v1/dkron)\\.pb\\.cc$|\\.h$")
+set(cold ${MESSAGES})
+list(REMOVE_ITEM cold ${hot})
+set(content "")
+foreach(file ${cold})
+  file(RELATIVE_PATH path ${GENERATED} ${file})
+  string(MAKE_C_IDENTIFIER ${path} suffix)
+  foreach(private schemas file_default_instances)
+    string(APPEND content "#undef ${private}\n#define ${private} ${private}_${suffix}\n")
+  endforeach()
+  string(APPEND content "#include \"${path}\"\n")
+endforeach()
+file(CONFIGURE OUTPUT cold_unit.cpp CONTENT "${content}")
+set_source_files_properties(${cold} PROPERTIES HEADER_FILE_ONLY ON)
+set_source_files_properties(${GENERATED}/cold_unit.cpp PROPERTIES
+  COMPILE_OPTIONS "${DKRON_COLD_OPTIONS}" OBJECT_DEPENDS "${cold}")
+
+add_library(dkron_proto STATIC ${MESSAGES} ${GENERATED}/cold_unit.cpp)
 target_include_directories(dkron_proto SYSTEM PUBLIC ${GENERATED})
 target_link_libraries(dkron_proto PUBLIC protobuf::libprotobuf)
-target_precompile_headers(dkron_proto PRIVATE <google/protobuf/generated_message_bases.h>
-  <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <google/protobuf/wire_format.h>)
-# The messages that no execution needs; see dkron_library.
-set(cold ${MESSAGES})
-list(FILTER cold EXCLUDE REGEX "/(store|journal|dispatch|v1/dkron)\\.pb")
-set_source_files_properties(${cold} PROPERTIES COMPILE_OPTIONS "${DKRON_COLD_OPTIONS}")
 
 # The program calls and serves gRPC methods by name. Only a test's stand-in for an old Dkron server needs stubs.
 dkron_generate(STUBS types/dkron grpc.pb --grpc_out=${GENERATED} --plugin=protoc-gen-grpc=${DKRON_GRPC_PLUGIN})

@@ -1,5 +1,5 @@
 dkron_library(raft DEPS dkron_base dkron_libraft Boost::headers Boost::json)
-dkron_test(raft EXTRA libraft_sizes.c DEPS dkron_raft)
+dkron_test(raft ALONE EXTRA libraft_sizes.c DEPS dkron_raft)
 if(DKRON_TESTS)
   set_source_files_properties(libraft_sizes.c PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 endif()
