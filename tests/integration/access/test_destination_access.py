@@ -65,7 +65,8 @@ class Teams(AccessTest):
         self.ops.status = 503
         self.admin.ok("POST", "/v1/jobs", job("billing-a", "false"))
         self.admin.ok("POST", "/v1/jobs/billing-a/run")
-        shown, = eventually(lambda: self.admin.ok("GET", "/v1/notifications")["deliveries"], "the delivery")
+        shown, = eventually(lambda: [one for one in self.admin.ok("GET", "/v1/notifications")["deliveries"]
+                                     if one["destination"]], "the delivery has a destination")
         hidden, = self.team.ok("GET", "/v1/notifications")["deliveries"]
         self.assertEqual(shown["destination"], "destination ops")
         self.assertEqual((hidden["destination"], hidden["target"]), ("another destination", ""))

@@ -93,6 +93,7 @@ class Standby(SitesTest):
         voter.kill()
         peers = eventually(lambda: voter.name not in (now := survivor.peers()) and now, "the voter is removed")
         self.assertFalse(peers[west.name]["voter"])
+        eventually(lambda: survivor.members().get(west.name, {}).get("Status") != 1, "gossip has given up the standby")
         succeed(survivor.dkron("raft", "remove-peer", f"--peer-id={west.name}"))
         eventually(lambda: "standby_lagging" not in findings(survivor), "the finding is gone")
 

@@ -337,12 +337,12 @@ class Crash(ServerTest):
         s = self.server().start()
         marks = s.directory / "marks"
         marks.mkdir()
-        began = time.monotonic()
-        for i in range(BURST):
-            s.set_job(f"burst{i}")
-        when = soon(2 + int(3 * (time.monotonic() - began)))  # Time to write them all again.
+        # The pause makes it one burst, however long saving the jobs takes.
+        self.assertEqual(s.call("POST", "/v1/scheduler/pause").status, 200)
+        when = soon(-1).replace("@at", "@after") + " <PT10M"
         for i in range(BURST):
             s.set_job(f"burst{i}", schedule=when, executor_config=once(marks))
+        self.assertEqual(s.call("POST", "/v1/scheduler/resume").status, 200)
         eventually(lambda: len(list(marks.iterdir())) >= 5, "the first runs have begun")
         s.kill()
         begun = len(list(marks.iterdir()))
