@@ -45,18 +45,24 @@ set_tests_properties(tools.count PROPERTIES TIMEOUT 1800 LABELS "static;batch"
   ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/integration/support)
 dkron_test_inputs(tools.count SOURCES tests/bench/count)
 
+# dkron_soak_test(<name> <file> [ARGUMENTS ...] [ENVIRONMENT ...]): a test that only ./dev soak runs.
+function(dkron_soak_test name file)
+  cmake_parse_arguments(ARG "" "" "ARGUMENTS;ENVIRONMENT" ${ARGN})
+  file(GLOB script integration/*/test_${file}.py)
+  add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${python} "${script}" ${ARG_ARGUMENTS})
+  set(environment ${programs} TEST_TIMEOUT_S=3600 ${ARG_ENVIRONMENT})
+  set_tests_properties(soak.${name} PROPERTIES LABELS soak SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
+endfunction()
+
 # dkron_integration_test(<name> TIMEOUT <s> [SMOKE] [MEASURED] [NEEDS <target>...]
-#                        [FILE <name>] [ARGUMENTS ...] [ENVIRONMENT ...] [SOURCES <path>...]):
-# runs tests/integration/<subject>/test_<name>.py as "integration.<name>". TIMEOUT is the time limit of each case.
-# docs/internals/testing.md explains the other options.
+#                        [ARGUMENTS ...] [ENVIRONMENT ...] [SOURCES <path>...]):
+# runs tests/integration/<subject>/test_<name>.py as "integration.<name>", and with its full sizes and without the
+# ARGUMENTS as "soak.<name>". TIMEOUT is the time limit of each case. docs/internals/testing.md explains the rest.
 function(dkron_integration_test name)
-  cmake_parse_arguments(ARG "SMOKE;MEASURED" "TIMEOUT;FILE" "ARGUMENTS;ENVIRONMENT;NEEDS;SOURCES" ${ARGN})
-  if(NOT ARG_FILE)
-    set(ARG_FILE ${name})
-  endif()
-  file(GLOB script ${PROJECT_SOURCE_DIR}/tests/integration/*/test_${ARG_FILE}.py)
+  cmake_parse_arguments(ARG "SMOKE;MEASURED" "TIMEOUT" "ARGUMENTS;ENVIRONMENT;NEEDS;SOURCES" ${ARGN})
+  file(GLOB script ${PROJECT_SOURCE_DIR}/tests/integration/*/test_${name}.py)
   if(NOT script)
-    message(FATAL_ERROR "No folder of tests/integration has test_${ARG_FILE}.py")
+    message(FATAL_ERROR "No folder of tests/integration has test_${name}.py")
   endif()
   add_test(NAME integration.${name} COMMAND ${python} ${script} ${ARG_ARGUMENTS})
   set(environment ${programs} TEST_TIMEOUT_S=${ARG_TIMEOUT} ${ARG_ENVIRONMENT})
@@ -70,6 +76,10 @@ function(dkron_integration_test name)
   endif()
   set_tests_properties(integration.${name} PROPERTIES LABELS "${labels}" ENVIRONMENT "${environment}")
   dkron_test_inputs(integration.${name} NEEDS ${ARG_NEEDS} SOURCES ${ARG_SOURCES})
+
+  dkron_soak_test(${name} ${name} ENVIRONMENT ${ARG_ENVIRONMENT})
+  set_tests_properties(soak.${name} PROPERTIES RUN_SERIAL ${ARG_MEASURED})
+  dkron_test_inputs(soak.${name} NEEDS ${ARG_NEEDS})
 endfunction()
 
 dkron_integration_test(jobs TIMEOUT 120 SMOKE
@@ -219,20 +229,16 @@ dkron_integration_test(default_addresses TIMEOUT 120 SOURCES tools/cli)
 dkron_integration_test(split_sites TIMEOUT 300
   SOURCES coordination/cluster/regions tools/cli/regions)
 dkron_integration_test(meeting TIMEOUT 600 SOURCES agent/recovery coordination/recover)
-dkron_integration_test(failover TIMEOUT 400 ARGUMENTS --rounds 10 SMOKE
+dkron_integration_test(failover TIMEOUT 400 ARGUMENTS --rounds 4 SMOKE
   SOURCES core/state core/runner roles/leader storage/raft)
-dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 25 SOURCES roles/node lib/process)
-dkron_integration_test(outage TIMEOUT 900 ARGUMENTS --rounds 3 SOURCES coordination/recover)
-dkron_integration_test(kill TIMEOUT 600 ARGUMENTS --rounds 20 SOURCES storage core/state/runs)
+dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 9 SOURCES roles/node lib/process)
+dkron_integration_test(outage TIMEOUT 900 ARGUMENTS --rounds 1 SOURCES coordination/recover)
+dkron_integration_test(kill TIMEOUT 600 ARGUMENTS --rounds 6 SOURCES storage core/state/runs)
 dkron_integration_test(packaging_scripts TIMEOUT 60 SOURCES packaging dev)
 set_tests_properties(integration.disk integration.partition integration.meeting integration.packaging_scripts
                      integration.replication integration.default_addresses integration.split_sites
                      PROPERTIES SKIP_RETURN_CODE 77)
-dkron_integration_test(serf_peer TIMEOUT 300 NEEDS dkron_gossip_peer
-  ENVIRONMENT DKRON_GOSSIP=plain TEST_WORKERS=16
-  SOURCES coordination/gossip tests/serf_peer tests/golden/gossip)
-dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 NEEDS dkron_gossip_peer
-  ENVIRONMENT DKRON_GOSSIP=encrypted TEST_WORKERS=16
+dkron_integration_test(serf_peer TIMEOUT 300 NEEDS dkron_gossip_peer ENVIRONMENT TEST_WORKERS=16
   SOURCES coordination/gossip tests/serf_peer tests/golden/gossip)
 dkron_integration_test(dkron4_agents TIMEOUT 180 SOURCES core/needs coordination/rpc)
 dkron_integration_test(replacing TIMEOUT 300 SOURCES coordination/cluster)
@@ -306,17 +312,6 @@ dkron_integration_test(node_load TIMEOUT 180
   SOURCES core/runner/slots core/state/nodes roles/api/nodes)
 dkron_integration_test(raft_stalls TIMEOUT 600 MEASURED)
 dkron_integration_test(stalls TIMEOUT 400 MEASURED)
-dkron_integration_test(slow_clients TIMEOUT 120 MEASURED)
-set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures start lag.
-
-# dkron_soak_test(<name> <file> [ARGUMENTS ...] [ENVIRONMENT ...]): a long variant, run by ./dev soak.
-function(dkron_soak_test name file)
-  cmake_parse_arguments(ARG "" "" "ARGUMENTS;ENVIRONMENT" ${ARGN})
-  file(GLOB script integration/*/test_${file}.py)
-  add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${python} "${script}" ${ARG_ARGUMENTS})
-  set(environment ${programs} TEST_TIMEOUT_S=3600 ${ARG_ENVIRONMENT})
-  set_tests_properties(soak.${name} PROPERTIES LABELS soak SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
-endfunction()
 
 # In parts, because a job's ledger keeps 1,000 rows and the tests need to see them all.
 foreach(part RANGE 1 5)
@@ -330,21 +325,17 @@ foreach(part RANGE 1 20)
   dkron_soak_test(owed.${part} owed_operator)
 endforeach()
 dkron_soak_test(recovery_operator recovery_operator)
-dkron_soak_test(recovery_kill recovery_kill ARGUMENTS --all)
-dkron_soak_test(newer_backup newer_backup ENVIRONMENT SILENT_STORE=1)
-dkron_soak_test(guarantee guarantee ENVIRONMENT ROUNDS=40)
+dkron_soak_test(recovery_kill.all recovery_kill ARGUMENTS --all)
 dkron_soak_test(starts cluster ARGUMENTS BringUp.test_starting_at_the_same_moment_forms_one_cluster_again_and_again
-                ENVIRONMENT ROUNDS=100 DKRON_SOAK=1)
-dkron_soak_test(partition partition ARGUMENTS --rounds 50 Chance)
-dkron_soak_test(replication replication ARGUMENTS --rounds 30 Replication)
-dkron_soak_test(meeting meeting ARGUMENTS --rounds 50 Meetings.test_one_history_goes_on)
-dkron_soak_test(serf_peer serf_peer ENVIRONMENT DKRON_SOAK=1 TEST_WORKERS=16)
-dkron_test_inputs(soak.serf_peer NEEDS dkron_gossip_peer)
-dkron_soak_test(health health ENVIRONMENT ROUNDS=30)
-dkron_soak_test(cluster_alerts cluster_alerts ARGUMENTS RareFindings)
-dkron_soak_test(renewal renewal ENVIRONMENT ROUNDS=10)
-dkron_soak_test(round_trip round_trip)
-dkron_soak_test(snapshot snapshot)
+                ENVIRONMENT ROUNDS=100)
+dkron_soak_test(partition.chance partition ARGUMENTS --rounds 50 Chance)
+dkron_soak_test(replication.cuts replication ARGUMENTS --rounds 30 Replication)
+dkron_soak_test(meeting.rounds meeting ARGUMENTS --rounds 50 Meetings.test_one_history_goes_on)
+foreach(gossip plain encrypted)
+  dkron_soak_test(serf_peer.${gossip} serf_peer ENVIRONMENT DKRON_GOSSIP=${gossip} TEST_WORKERS=16)
+  dkron_test_inputs(soak.serf_peer.${gossip} NEEDS dkron_gossip_peer)
+endforeach()
+dkron_soak_test(slow_clients slow_clients)
 dkron_soak_test(sites.rates site_costs ARGUMENTS Rates ENVIRONMENT ROUNDS=5)
 dkron_soak_test(sites.lag site_costs ARGUMENTS Lag ENVIRONMENT ROUNDS=6)
 dkron_soak_test(sites.switches site_faults ARGUMENTS Switches ENVIRONMENT ROUNDS=100)
@@ -354,13 +345,10 @@ dkron_soak_test(sites.failover.cuts site_failover ARGUMENTS OneWayCuts ENVIRONME
 set_tests_properties(soak.sites.rates soak.sites.lag soak.sites.switches soak.sites.losses
   soak.sites.failover.losses soak.sites.failover.cuts PROPERTIES RUN_SERIAL TRUE)
 dkron_soak_test(removals removals ENVIRONMENT ROUNDS=20)
-dkron_soak_test(bulk bulk ENVIRONMENT DKRON_BULK_JOBS=100000)
-dkron_soak_test(pools pools ENVIRONMENT BURST=50000)
 dkron_soak_test(portable portable)
-dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)
-dkron_soak_test(raft_stalls raft_stalls ENVIRONMENT STALL_KEPT_RUNS=100)
 dkron_soak_test(image image)  # Also needs buildah and podman.
-set_tests_properties(soak.starts soak.serf_peer soak.image PROPERTIES RUN_SERIAL TRUE)
+set_tests_properties(soak.starts soak.serf_peer soak.serf_peer.plain soak.serf_peer.encrypted soak.slow_clients
+  soak.image PROPERTIES RUN_SERIAL TRUE)
 foreach(name backup helm kubernetes)
   add_test(NAME soak.${name} CONFIGURATIONS soak
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peers/run ${CMAKE_CURRENT_SOURCE_DIR}/peers/soak_${name}.py)

@@ -46,10 +46,7 @@ if(DKRON_TESTS)
     set(fail_on_reports python3 -B ${PROJECT_SOURCE_DIR}/tests/integration/support/sanitizers.py)
   endif()
   add_test(NAME ui.browser WORKING_DIRECTORY ${source}
-    COMMAND ${fail_on_reports} ${DKRON_NPM} run --silent test:browser -- --exclude browser/first-paint.test.ts)
-  add_test(NAME ui.first_paint COMMAND ${DKRON_NPM} run --silent test:browser -- first-paint WORKING_DIRECTORY ${source})
-  set_tests_properties(ui.first_paint PROPERTIES
-    TIMEOUT 180 LABELS "ui;measured" RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
+    COMMAND ${fail_on_reports} ${DKRON_NPM} run --silent test:browser)
   set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui)
   set_tests_properties(ui.browser PROPERTIES TIMEOUT 1500 LABELS ui ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
   dkron_test_inputs(ui.unit NEEDS ui_packages SOURCES ui roles/api/openapi.json)
@@ -57,9 +54,7 @@ if(DKRON_TESTS)
   add_test(NAME docs.search COMMAND ${DKRON_NODE} manual/search.test.js ${DKRON_MANUAL} WORKING_DIRECTORY ${source})
   set_tests_properties(docs.search PROPERTIES TIMEOUT 60 LABELS docs)
   dkron_test_inputs(docs.search NEEDS manual SOURCES docs CHANGELOG.md ui/manual)
-  add_test(NAME soak.ui_speed CONFIGURATIONS soak
-    COMMAND ${DKRON_NPM} run --silent test:browser -- many WORKING_DIRECTORY ${source})
-  set_tests_properties(soak.ui_speed PROPERTIES
-    TIMEOUT 300 LABELS soak RUN_SERIAL TRUE
-    ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;DKRON_SOAK=1")
+  add_test(NAME soak.ui CONFIGURATIONS soak COMMAND ${DKRON_NPM} run --silent test:browser WORKING_DIRECTORY ${source})
+  set_tests_properties(soak.ui PROPERTIES
+    TIMEOUT 1500 LABELS soak RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
 endif()

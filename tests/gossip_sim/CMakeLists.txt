@@ -2,9 +2,10 @@
 dkron_unit(sources gossip_sim fleet.cpp invariants.cpp main.cpp report.cpp scenarios_growth.cpp
   scenarios_slow.cpp scenarios_trouble.cpp)
 add_executable(dkron_gossip_sim ${sources})
+target_compile_options(dkron_gossip_sim PRIVATE ${DKRON_COLD_OPTIONS})
 dkron_take_headers(dkron_gossip_sim dkron_common_headers)
 target_link_libraries(dkron_gossip_sim PRIVATE dkron_gossip_cluster dkron_warnings)
-add_test(NAME sim.gossip COMMAND dkron_gossip_sim --members=200 --seconds=10 --seed=1)
+add_test(NAME sim.gossip COMMAND dkron_gossip_sim --members=60 --seconds=10 --seed=1)
 add_test(NAME sim.gossip_small COMMAND dkron_gossip_sim --members=12 --seconds=30 --seed=1)
 set_tests_properties(sim.gossip sim.gossip_small PROPERTIES TIMEOUT 1800 LABELS "sim;batch")
 # The long variants, run by ./dev soak.

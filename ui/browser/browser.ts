@@ -6,6 +6,8 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { expect } from 'vitest';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+/** `./dev soak` uses the full sizes, and checks speed. */
+export const IS_SOAK = process.env.DKRON_SOAK === '1';
 const SCREENSHOTS = process.env.DKRON_SCREENSHOTS;
 const EXPECTED = /status of (4\d\d|503)/; // The browser's own lines on what a server refuses or does not have.
 

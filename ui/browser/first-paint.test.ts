@@ -1,5 +1,6 @@
-// This has a time limit, so it runs while no other test does.
+// The time limit needs an idle machine, so only `./dev soak` checks it.
 import { expect, test } from 'vitest';
+import { IS_SOAK } from './browser';
 import { useServer } from './single';
 
 const { open } = useServer(async (server) => {
@@ -16,7 +17,8 @@ test('there is something to see within half a second, before the script has begu
     await expect.poll(() => page.evaluate(read)).toBeDefined();
     return (await page.evaluate(read))!;
   };
-  await expect.poll(firstPaint).toBeLessThanOrEqual(500); // Other programs may take the machine for a moment.
+  // Other programs may take the machine for a moment.
+  if (IS_SOAK) await expect.poll(firstPaint).toBeLessThanOrEqual(500);
   await page.route('**/*.js', (route) => route.abort());
   await firstPaint();
   await seen.close();

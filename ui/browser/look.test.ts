@@ -1,6 +1,6 @@
 // Each page in both themes and on a phone: accessible, and pictured for people to look at.
 import { expect, test } from 'vitest';
-import { finish, screenshot, violations } from './browser';
+import { finish, IS_SOAK, screenshot, violations } from './browser';
 import { useServer } from './single';
 
 const LONG = 'long-name-'.repeat(20);
@@ -71,20 +71,24 @@ const PAGES: [string, string, string][] = [
   ['settings', '/settings', 'Keyboard shortcuts'],
 ];
 
-test.each([
+const LOOKS = [
   ['light', { colorScheme: 'light' }],
   ['dark', { colorScheme: 'dark' }],
   ['phone', { colorScheme: 'light', viewport: { width: 390, height: 844 }, hasTouch: true }],
-] as const)(
+] as const;
+
+test.each(LOOKS)(
   'every page, %s',
   async (kind, options) => {
     const seen = await open('/', { ...options, reducedMotion: 'reduce' });
     const found: string[] = [];
-    for (const [name, route, text] of PAGES) {
+    for (const [index, [name, route, text]] of PAGES.entries()) {
       await seen.page.goto(`${server.address}/ui/#${route}`);
       await seen.page.getByText(text).first().waitFor();
       await screenshot(seen.page, `${name}-${kind}`);
-      found.push(...(await violations(seen.page)).map((violation) => `${name}: ${violation}`));
+      // The accessibility check is slow, so only the soak repeats it for each look of a page.
+      if (IS_SOAK || LOOKS[index % LOOKS.length]![0] === kind)
+        found.push(...(await violations(seen.page)).map((violation) => `${name}: ${violation}`));
       const excess = await seen.page.evaluate(() => document.documentElement.scrollWidth - window.innerWidth);
       if (excess > 0) found.push(`${name}: ${excess} pixels wider than its window`);
     }

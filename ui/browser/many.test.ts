@@ -1,11 +1,11 @@
 // A list that is longer than anybody reads.
 import { expect, test } from 'vitest';
-import { finish } from './browser';
+import { finish, IS_SOAK } from './browser';
 import { useServer } from './single';
 
 // Measurements need an idle machine, so only `./dev soak` runs them.
-const measurement = test.runIf(process.env.DKRON_SOAK === '1');
-const COUNT = 100_000;
+const measurement = test.runIf(IS_SOAK);
+const COUNT = IS_SOAK ? 100_000 : 16_000;
 const nameOf = (i: number) => `job-${String(i).padStart(5, '0')}`;
 const { open } = useServer((server) =>
   server.call(
@@ -30,20 +30,20 @@ test('only what is in sight is read and drawn', async () => {
   });
   await page.getByRole('link', { name: 'job-00000' }).waitFor();
   await page.evaluate(() => window.scrollTo(0, document.body.scrollHeight));
-  await page.getByRole('link', { name: 'job-99999' }).waitFor();
+  await page.getByRole('link', { name: nameOf(COUNT - 1) }).waitFor();
   expect(await page.getByRole('row').count()).toBeLessThan(60);
   expect([...ranges]).toContain(COUNT - 100);
   expect([...ranges].filter((first) => first > 1_000 && first < COUNT - 1_000)).toEqual([]);
 
   // Back from a job, the list is where it was.
-  await page.getByRole('link', { name: 'job-99999' }).click();
-  await page.getByRole('heading', { name: 'job-99999' }).waitFor();
+  await page.getByRole('link', { name: nameOf(COUNT - 1) }).click();
+  await page.getByRole('heading', { name: nameOf(COUNT - 1) }).waitFor();
   expect(await page.evaluate(() => window.scrollY)).toBe(0);
   await page.goBack();
-  await page.getByRole('link', { name: 'job-99999' }).waitFor();
+  await page.getByRole('link', { name: nameOf(COUNT - 1) }).waitFor();
 
   await page.getByRole('button', { name: 'Job', exact: true }).click(); // The other way round.
-  await page.getByRole('link', { name: 'job-99999' }).waitFor();
+  await page.getByRole('link', { name: nameOf(COUNT - 1) }).waitFor();
   await page.getByLabel('Filter jobs').fill('job-15');
   await expect.poll(() => page.getByRole('table').getAttribute('aria-rowcount')).toBe('1001');
   await page.getByRole('link', { name: 'job-15999' }).waitFor();
@@ -96,6 +96,7 @@ measurement('scrolling leaves time for 50 frames a second', async () => {
 
 test('the load to come is estimated from some of them', async () => {
   const seen = await open('/');
-  await seen.page.getByText(/About 100,000 runs, peak at \d\d:00 \(estimated from 1,000 jobs\)/).waitFor();
+  const runs = `About ${COUNT.toLocaleString('en')} runs`;
+  await seen.page.getByText(new RegExp(`${runs}, peak at \\d\\d:00 \\(estimated from 1,000 jobs\\)`)).waitFor();
   await finish(seen);
 });

@@ -1,13 +1,12 @@
-"""Enabling, disabling, running and deleting jobs by filter. DKRON_BULK_JOBS sets the size of the large case."""
+"""Enabling, disabling, running and deleting jobs by filter."""
 
-import os
 
 import cases
-from harness import eventually, run_dkron
+from harness import eventually, run_dkron, sized
 from terminal import Terminal
 from test_access import AccessTest, job
 
-JOBS = int(os.environ.get("DKRON_BULK_JOBS", "1100"))
+JOBS = sized(1100, 100_000)
 BULK = "/v1/bulk/jobs/"
 
 

@@ -1,17 +1,16 @@
 """Certificates renew and keys rotate on running clusters, through outages and crashes."""
 
-import os
 import time
 
 import cases
 from cluster import start_together
 from fencing import wait_no_leader
-from harness import eventually
+from harness import eventually, sized
 from managed import KINDS, WORKER, ManagedTest, wait_until
 from secured import Secured, checked_dkron
 from ticking import Ticking
 
-ROUNDS = int(os.environ.get("ROUNDS", 1))
+ROUNDS = sized(1, 10)
 STAGES = ("prepared", "installed", "active", "complete")
 
 

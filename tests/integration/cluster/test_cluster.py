@@ -10,10 +10,10 @@ import time
 
 import cases
 from cluster import ClusterTest, memory_directory, start_together
-from harness import BINARY, DEADLINE_S, ZERO_TIME, eventually, once, run_dkron, soon
+from harness import BINARY, DEADLINE_S, IS_SOAK, ZERO_TIME, eventually, once, run_dkron, sized, soon
 
 
-ROUNDS = int(os.environ.get("ROUNDS", "10"))
+ROUNDS = int(os.environ.get("ROUNDS", sized(2, 10)))
 
 
 def script(text):
@@ -59,8 +59,8 @@ class BringUp(ClusterTest):
             cluster.close()
         times.sort()
         print(f"{ROUNDS} starts: leader known to all after {times[ROUNDS // 2]:.2f} s (median), {times[-1]:.2f} s (worst)")
-        # Beside other tests the worst is that of the machine.
-        self.assertLess(times[-1] if os.environ.get("DKRON_SOAK") else times[ROUNDS // 2], 3)
+        if IS_SOAK:  # Only soak.starts, which sets ROUNDS, has the machine to itself.
+            self.assertLess(times[-1] if "ROUNDS" in os.environ else times[ROUNDS // 2], 3)
 
     def test_a_server_that_comes_later_is_added_and_votes(self):
         cluster = self.cluster(servers=1)
@@ -174,6 +174,7 @@ class Jobs(ClusterTest):
             follower.call("DELETE", "/v1/jobs/changing")
             self.assertEqual(follower.call("GET", "/v1/jobs/changing").status, 404)
 
+    @cases.soak_only
     def test_a_write_behind_a_pause_does_not_wait_for_a_heartbeat(self):
         # Ten times the usual times of raft: a heartbeat a second.
         cluster = self.cluster(servers=3, arguments=("--raft-multiplier=10",), parent=memory_directory())

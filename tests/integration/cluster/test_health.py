@@ -1,6 +1,5 @@
 """Every server names a fault within 15 seconds, and stops naming it after the repair."""
 
-import os
 import random
 import shutil
 import signal
@@ -8,11 +7,11 @@ import signal
 import cases
 from cluster import ClusterTest, start_together
 from credentials import Authority, key
-from harness import SEED, eventually, run_dkron
+from harness import SEED, eventually, run_dkron, sized
 from secured import Secured, checked_dkron
 
 NOTICE_S = 15
-ROUNDS = int(os.environ.get("ROUNDS", "1"))
+ROUNDS = sized(1, 30)
 ROUTE = "/v1/cluster/health"
 
 

@@ -13,11 +13,11 @@ import signal
 import cases
 import disks
 from cluster import ClusterTest, start_together
-from harness import SEED, eventually, parse_time
+from harness import SEED, eventually, parse_time, sized
 from network import SwitchedCluster, enter_new_network, own_namespace
 from ticking import Ticking, Writers, check_writes
 
-ROUNDS = 5
+ROUNDS = sized(2, 5)
 JOBS = 3
 
 

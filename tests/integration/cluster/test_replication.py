@@ -10,12 +10,12 @@ import time
 import cases
 import golden_grpc
 from cluster import ClusterTest
-from harness import SEED, eventually, run_dkron
+from harness import DEADLINE_S, IS_SOAK, SEED, eventually, run_dkron, sized
 from network import Switch, SwitchedCluster, enter_new_network, own_namespace
 from secured import Secured
 
 REPORTED_WITHIN_S = 15
-LEADER_WITHIN_S = 3
+LEADER_WITHIN_S = sized(DEADLINE_S, 3)  # Only the soak checks speed.
 # TCP retransmits about 13 s and 27 s after the first loss.
 CUTS_S = [16]
 UNKNOWN = "the outcome is unknown"
@@ -103,7 +103,8 @@ class Replication(ClusterTest):
             for server in cluster.servers:
                 server.set_job("after")
             print(f"cut for {length_s:.1f} s: a leader after {elected - healed:.2f} s")
-            self.assertLess(time.monotonic() - elected, 2, "forwarded writes waited for an old connection")
+            if IS_SOAK:
+                self.assertLess(time.monotonic() - elected, 2, "forwarded writes waited for an old connection")
             self.wait_healthy(cluster)
 
     def test_a_leader_soon_after_a_partition(self):

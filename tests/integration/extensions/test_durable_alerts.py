@@ -7,12 +7,12 @@ import cases
 from backups import back_up, build, snapshot, wait_uploaded
 from cluster import ClusterTest
 from fencing import recover, wait_no_leader
-from harness import DEADLINE_S, ServerTest, eventually, run_dkron
+from harness import DEADLINE_S, ServerTest, eventually, run_dkron, sized
 from hooks import Hook, wait_queue
 from managed import succeed
 
-KILLS = 10
-JOBS = [f"job{i}" for i in range(100)]
+KILLS = sized(3, 10)
+JOBS = [f"job{i}" for i in range(sized(30, 100))]
 
 
 def failures(server):
@@ -44,7 +44,7 @@ class Outage(ClusterTest):
         succeed(recover(survivor, "--yes"))
         cluster.wait_leader()
         expected = {(name, run["id"]) for name in JOBS for run in survivor.finished(name)}
-        self.assertEqual(len(expected), 1000)
+        self.assertEqual(len(expected), KILLS * len(JOBS))
 
         def arrivals():
             return [(request.message["job"], request.message["execution"]) for request in hook.requests[:]

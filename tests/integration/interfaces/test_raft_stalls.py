@@ -1,20 +1,19 @@
 """No log entry holds the Raft thread for 100 ms of CPU time, for pipelines of the largest stated sizes.
 
-Each case takes one shape through its life, and prints the longest entry of each phase. STALL_SCALE=0.1 shrinks them.
+Each case takes one shape through its life, and prints the longest entry of each phase. Only the soak has the full sizes.
 """
 
 import concurrent.futures
 import json
-import os
 import re
 import unittest
 
 import cases
-from harness import Server, eventually
+from harness import Server, eventually, sized
 
 LIMIT_MS = 100
-SCALE = float(os.environ.get("STALL_SCALE", 1))
-KEPT_RUNS = int(os.environ.get("STALL_KEPT_RUNS", 4))
+SCALE = sized(0.1, 1)
+KEPT_RUNS = sized(4, 100)
 PHASE_DEADLINE_S = 180
 RUNS = "/v1/jobs/root/pipeline-runs"
 

@@ -1,13 +1,12 @@
 """No request within the stated limits holds the main loop for 50 ms of CPU time.
 
 Every job field, executor setting, parameter and body is filled to its limit with repetitive text. Each gets one of
-the patterns, drawn by the seed; with STALL_PATTERNS=all it gets every one. The routes, fields and settings come from
+the patterns, drawn by the seed; in the soak it gets every one. The routes, fields and settings come from
 the server's own descriptions, so that new ones are covered.
 """
 
 import itertools
 import json
-import os
 import random
 import re
 import signal
@@ -18,7 +17,7 @@ import cases
 import golden_grpc
 from administered_server import AdministeredServer, ManagedServer
 from cluster import Cluster
-from harness import SEED, eventually
+from harness import IS_SOAK, SEED, eventually
 from receivers import open_web
 
 LIMIT_MS = 50
@@ -73,7 +72,7 @@ class Stalls(unittest.TestCase):
         self.assertEqual(self.stalls, [], "\n" + "\n".join(self.stalls))
 
     def patterns(self):
-        return PATTERNS if os.environ.get("STALL_PATTERNS") == "all" else [self.random.choice(PATTERNS)]
+        return PATTERNS if IS_SOAK else [self.random.choice(PATTERNS)]
 
     def longest_hold_ms(self):
         """Of the handlers since the last call. The line that a later request logs shows that the log is complete."""

@@ -1,9 +1,9 @@
 """A server with many distant timers schedules before it has loaded them."""
 
 import cases
-from harness import ServerTest, eventually, soon
+from harness import ServerTest, eventually, sized, soon
 
-TIMERS = 20_000
+TIMERS = sized(5_000, 20_000)
 INDEXED = "The index of due times is complete"
 
 

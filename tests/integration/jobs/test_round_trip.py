@@ -9,9 +9,9 @@ import random
 import sys
 import urllib.parse
 
-from harness import SEED, Server
+from harness import SEED, Server, sized
 
-JOBS = 200
+JOBS = sized(60, 200)
 COMPUTED = {"id", "success_count", "error_count", "last_success", "last_error", "last_missed",
             "dependent_jobs", "status", "next", "blocked_by", "failed_pipeline_run", "failed_pipeline_step"}
 LETTERS = "abcdefghijklmnopqrstuvwxyz0123456789-_ßñëäïüøáéčœż"

@@ -7,7 +7,7 @@ import time
 
 import cases
 from cluster import ClusterTest, run_dkron
-from harness import eventually
+from harness import eventually, sized
 
 
 def lines(path):
@@ -25,7 +25,7 @@ class Guarantee(ClusterTest):
         return result.stdout
 
     def test_a_stale_survivor_repeats_no_child_queued_run_or_retry(self):
-        for number in range(int(os.environ.get("ROUNDS", "1"))):
+        for number in range(sized(1, 40)):
             self.recover_under_load(is_paused=number % 2 == 0)
             self.doCleanups()
 

@@ -1,7 +1,6 @@
 """A recovery takes what the survivor lacks from the continuous backup, and does not depend on it."""
 
 import json
-import os
 import socket
 import time
 import unittest
@@ -80,7 +79,7 @@ class NewerBackup(unittest.TestCase):
         self.west.start()
         self.assert_nothing_lost()
 
-    @unittest.skipUnless(os.environ.get("SILENT_STORE"), "waits for the timeout; ./dev soak runs it")
+    @cases.soak_only  # It waits for the timeout.
     def test_a_store_that_never_responds_delays_only_the_first_plan(self):
         with socket.create_server((self.west.ip, 9000)):
             self.west.arguments[-1] = "--snapshot-dir=s3://bucket/backup"

@@ -16,7 +16,7 @@ import time
 import cases
 from cluster import ClusterTest, start_together
 from fencing import is_fenced, job_names, recover, restart_empty, wait_fenced, wait_no_leader
-from harness import IS_SANITIZED, SEED, eventually, run_dkron
+from harness import IS_SOAK, SEED, eventually, run_dkron
 from ticking import Ticking, Writers
 
 ROUNDS = 3
@@ -167,7 +167,7 @@ class Outage(ClusterTest):
         durations.sort()
         print(f"{ROUNDS} outages; from the start to a leader: median {durations[len(durations) // 2]:.2f} s, "
               f"worst {durations[-1]:.2f} s")
-        if not IS_SANITIZED:
+        if IS_SOAK:
             self.assertLess(durations[len(durations) // 2], LEADS_WITHIN_S)
 
 

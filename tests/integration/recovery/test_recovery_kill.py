@@ -16,10 +16,10 @@ import unittest
 
 import cases
 from cluster import Cluster
-from harness import BINARY, SEED, eventually, run_dkron
+from harness import BINARY, SEED, eventually, run_dkron, sized
 from sanitizers import NO_LEAK_CHECK
 
-ROUNDS = 6
+ROUNDS = sized(2, 6)
 ALL = False
 CHANGES = "rename,renameat,renameat2,unlink,unlinkat,rmdir,mkdir,mkdirat,link,linkat,write,pwrite64,pwritev,pwritev2," \
           "ftruncate,fallocate,fsync,fdatasync,io_submit"

@@ -8,9 +8,9 @@ import time
 
 import cases
 from cluster import ClusterTest, memory_directory
-from harness import eventually
+from harness import eventually, sized
 
-OPEN = 10_000
+OPEN = sized(1_000, 10_000)
 JOBS = 200
 WRITES = 50
 HEAD = b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n"

@@ -1,12 +1,11 @@
 """Pools and node limits, judged by what the runs themselves record."""
 
 import itertools
-import os
 import time
 
 import cases
 from cluster import ClusterTest
-from harness import ServerTest, eventually, parse_time, run_dkron, soon
+from harness import ServerTest, eventually, parse_time, run_dkron, sized, soon
 
 
 def set_pool(server, name, **limits):
@@ -49,7 +48,7 @@ class Limits(ClusterTest):
 class Fairness(ServerTest):
     def test_a_pool_overtakes_the_burst_of_another(self):
         """The delay is printed, not asserted."""
-        count = int(os.environ.get("BURST", 1500))
+        count = sized(1500, 50_000)
         s = self.server().start()
         set_pool(s, "burst")
         set_pool(s, "other")

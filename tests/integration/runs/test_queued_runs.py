@@ -51,6 +51,7 @@ class QueuedRuns(PipelineTest):
         self.gate.touch()
         self.dkron("pipeline resume root --wait")
 
+    @cases.soak_only
     def test_the_cost_of_a_run_does_not_depend_on_the_backlog(self):
         sample = 30
 

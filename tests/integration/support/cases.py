@@ -16,7 +16,7 @@ import unittest
 
 import sanitizers
 import supervision
-from harness import IS_SANITIZED, describe_logs
+from harness import IS_SANITIZED, IS_SOAK, describe_logs
 
 DEFAULT_WORKERS = 4
 # Starting servers is the expensive part of a case, so cases do not start at the same moment.
@@ -36,6 +36,11 @@ def takes(seconds):
 def measured(case):
     """Marks a case that measures or limits time or memory, which is meaningless under a sanitizer."""
     return unittest.skipIf(IS_SANITIZED, "it measures the release build")(case)
+
+
+def soak_only(case):
+    """Marks a case that needs its full size, or whose result depends on the machine's speed or on chance."""
+    return unittest.skipUnless(IS_SOAK, "./dev soak runs it")(case)
 
 
 def main(names=None, prepare=None):

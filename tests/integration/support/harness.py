@@ -30,9 +30,15 @@ BINARY = os.environ.get("DKRON_BINARY", str(ROOT / "build/release/dkron"))
 ZERO_TIME = "0001-01-01T00:00:00Z"
 DEADLINE_S = 60  # Far above what is needed, also on a machine that does much else.
 SEED = int(os.environ.get("SEED") or 1)  # Of every random choice in a test. `./dev soak` sets a new one.
+IS_SOAK = os.environ.get("DKRON_SOAK") == "1"
 IS_SANITIZED = sanitizers.is_sanitized(BINARY)
 
 supervision.install(IS_SANITIZED)
+
+
+def sized(small, full):
+    """A size or a number of rounds: `small` in `./dev test`, and `full` in `./dev soak`."""
+    return full if IS_SOAK else small
 
 
 def describe_logs():

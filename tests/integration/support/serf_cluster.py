@@ -26,7 +26,6 @@ from harness import DEADLINE_S, ROOT, SEED, Server, freeze
 
 SERF = shutil.which("serf") or "/usr/bin/serf"
 PEER = os.environ.get("DKRON_GOSSIP_PEER", str(ROOT / "build/release/tests/serf_peer/dkron_gossip_peer"))
-IS_SOAK = os.environ.get("DKRON_SOAK") == "1"
 
 KEY = "cGVlci10ZXN0cy1rZXktb2YtMzItYnl0ZXMtbG9uZyE="
 OTHER_KEY = "YW5vdGhlci10ZXN0LWtleS1vZi0zMi1ieXRlcy1oZXI="
