@@ -1,6 +1,7 @@
 """Which tests belong to each suite, and what is built for them."""
 
 import dataclasses
+import os
 import pathlib
 from collections.abc import Callable
 
@@ -25,8 +26,10 @@ class Stage:
     tests: set[str]
 
     def build_job(self, build: pathlib.Path) -> Job:
-        return Job(f"build.{self.name}", ["cmake", "--build", ".", "--target", *self.targets], build,
-                   labels=frozenset({"build", "batch"}), expected_s=float("inf"))
+        # Ninja would start more compilers than there are cores, which only costs memory and cache misses.
+        command = ["cmake", "--build", ".", f"-j{len(os.sched_getaffinity(0))}", "--target", *self.targets]
+        return Job(f"build.{self.name}", command, build, labels=frozenset({"build", "batch"}),
+                   expected_s=float("inf"))
 
 
 @dataclasses.dataclass

@@ -4,6 +4,7 @@ Each Cluster takes a network of its own, so that tests run side by side, and a n
 directory over restarts unless it is told otherwise.
 """
 
+import contextlib
 import itertools
 import os
 import pathlib
@@ -11,6 +12,7 @@ import re
 import shutil
 import tempfile
 import unittest
+from http.client import HTTPException
 
 from addresses import take_network
 from harness import BINARY, DEADLINE_S, Server, eventually, http, remove_with_jobs, run_dkron
@@ -92,6 +94,13 @@ class Node(Server):
         return {row[1]: {"node": row[0], "address": row[2], "state": row[3], "voter": row[4] == "true"}
                 for row in rows}
 
+    def voters(self):
+        """The names of the voters. A request is much cheaper than a command, but the API may need TLS or a token."""
+        with contextlib.suppress(OSError, HTTPException):
+            if self.address and (response := self.call("GET", "/v1/peers")).status == 200:
+                return {peer["id"] for peer in response.json["servers"] if peer["voter"]}
+        return {name for name, peer in self.peers().items() if peer["voter"]}
+
     def members(self):
         return {m["Name"]: m for m in self.get("/v1/members")}
 
@@ -162,8 +171,7 @@ class Cluster:
             for node in self.servers:
                 if not node.is_running() or node.name not in names:
                     continue
-                peers = node.peers()
-                if {n for n, p in peers.items() if p["voter"]} != set(names):
+                if node.voters() != set(names):
                     return False
             return True
         eventually(all_vote, f"{sorted(names)} as voters", deadline_s)
