@@ -6,7 +6,7 @@ import selectors
 import socket
 import ssl
 
-from credentials import Authority
+from credentials import RSA, Authority
 
 RESPONSE = b"HTTP/1.1 200 OK\r\nConnection: keep-alive\r\nContent-Length: 40\r\n\r\n" + b"0123456789" * 4
 
@@ -52,7 +52,7 @@ class TlsReceiver(Receiver):
 
     def __init__(self, directory):
         super().__init__()
-        authority = Authority(directory / "ca", "receivers")
+        authority = Authority(directory / "ca", "receivers", RSA)
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.context.load_cert_chain(*authority.issue("web", "127.0.0.1"))
         self.https = self.url = self.url.replace("http:", "https:")

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from credentials import Authority
+from credentials import RSA, Authority
 from harness import eventually
 
 SETTINGS = """
@@ -37,7 +37,7 @@ def free_port():
 class Nginx:
     def __init__(self):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="dkron-bench-"))
-        authority = Authority(self.directory / "ca", "receivers")
+        authority = Authority(self.directory / "ca", "receivers", RSA)
         certificate, key = authority.issue("web", "127.0.0.1")
         # The system's certificates and the receiver's CA, as a company would combine them.
         self.bundle = self.directory / "bundle.pem"

@@ -10,7 +10,7 @@ import urllib.request
 
 import cases
 from cluster import ClusterTest, start_together
-from credentials import Authority, openssl
+from credentials import RSA, Authority, openssl
 from harness import ServerTest, eventually, run_dkron
 
 
@@ -69,7 +69,7 @@ class Tls(ClusterTest):
 
     def test_servers_and_agents_speak_tls_and_refuse_strangers(self):
         cluster = self.cluster(servers=3, agents=1, arguments=["--disable-http-tls"])
-        authority = Authority(cluster.directory / "ca", "the cluster's authority")
+        authority = Authority(cluster.directory / "ca", "the cluster's authority", RSA)
         for node in cluster.nodes.values():
             self.secure(node, authority)
         cluster["agent1"].arguments.append("--tag=kind=worker")

@@ -10,7 +10,7 @@ import threading
 
 import cases
 from cluster import ClusterTest, start_together
-from harness import IS_SANITIZED, ServerTest, eventually, run_dkron
+from harness import ServerTest, eventually, run_dkron, sized
 
 
 def flip_a_bit(file):
@@ -226,8 +226,8 @@ class OneServer(ServerTest):
         writer = threading.Thread(target=write)
         writer.start()
         try:
-            # Each report reads the whole log, which keeps growing. Under a sanitizer, the last ones would take minutes.
-            for _ in range(8 if IS_SANITIZED else 30):
+            # Each report reads the whole log, which keeps growing.
+            for _ in range(sized(8, 30)):
                 report = s.get("/v1/recovery/report")
                 self.assertEqual((report["missing_up_to"], report["start_problem"]), (0, ""))
         finally:
