@@ -231,7 +231,7 @@ dkron_integration_test(split_sites TIMEOUT 300
 dkron_integration_test(meeting TIMEOUT 600 SOURCES agent/recovery coordination/recover)
 dkron_integration_test(failover TIMEOUT 400 ARGUMENTS --rounds 4 SMOKE
   SOURCES core/state core/runner roles/leader storage/raft)
-dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 9 SOURCES roles/node lib/process)
+dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 12 SOURCES roles/node lib/process)
 dkron_integration_test(outage TIMEOUT 900 ARGUMENTS --rounds 1 SOURCES coordination/recover)
 dkron_integration_test(kill TIMEOUT 600 ARGUMENTS --rounds 6 SOURCES storage core/state/runs)
 dkron_integration_test(packaging_scripts TIMEOUT 60 SOURCES packaging dev)

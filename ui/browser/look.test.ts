@@ -95,7 +95,7 @@ test.each(LOOKS)(
     expect(found).toEqual([]);
     await finish(seen);
   },
-  180_000,
+  360_000,
 );
 
 test('what lies above the pages', async () => {

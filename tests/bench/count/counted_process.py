@@ -33,10 +33,11 @@ class CountedProcess:
             return False  # A thread has just ended.
 
     def settle(self):
-        deadline = time.monotonic() + TIMEOUT_S
+        began = time.monotonic()
         while not self.is_idle() or self.on_idle():
-            assert time.monotonic() < deadline, "the process does not become idle:\n" + self.log()
-            time.sleep(0.01)  # /proc can only be polled.
+            waited_s = time.monotonic() - began
+            assert waited_s < TIMEOUT_S, "the process does not become idle:\n" + self.log()
+            time.sleep(min(max(0.01, waited_s / 10), 0.2))  # /proc can only be polled.
 
     def take_profile(self, prefix=None, left_out=profiles.BACKGROUND_WORK):
         """What each thread has done since the last call. The files are kept under `prefix`."""

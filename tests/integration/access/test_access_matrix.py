@@ -8,7 +8,7 @@ import socket
 import cases
 from access_table import CALLERS, GRPC, REST, by_name
 from cluster import ClusterTest
-from harness import DEADLINE_S, ROOT, eventually, run_dkron
+from harness import DEADLINE_S, ROOT, eventually, run_dkron, sized
 from secured import Client, Secured, checked_dkron
 
 SCOPED = {"job": {"team-*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}}}
@@ -85,7 +85,7 @@ class Matrix(ClusterTest):
         leaves = [method for method in methods if method.endswith("/Leave")]
         others = [method for method in methods if method not in leaves]
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
-            for server in (self.leader, self.follower):
+            for server in sized([self.follower], [self.leader, self.follower]):
                 self.assertEqual(dict(zip(others, pool.map(row, [server] * len(others), others))),
                                  {method: expected[method.rpartition("/")[2]] for method in others})
         about_others = dict.fromkeys(("GetJob", "SetJob", "DeleteJob", "RunJob", "ToggleJob"), self.scoped)

@@ -77,7 +77,7 @@ class KilledLife(ClusterTest):
         check_news(checks, self.hook.take_all())
 
     def test_runs_that_are_taken_for_lost_do_no_harm(self):
-        checks, clients = self.live(ROUNDS // 3, ["agent", "leader and agent"], 5, ["--lost-run-timeout=1s"])
+        checks, clients = self.live(max(ROUNDS // 3, 8), ["agent", "leader and agent"], 5, ["--lost-run-timeout=1s"])
         self.assertTrue(clients.watcher.lost)
         self.check_runs(checks, clients)
 
