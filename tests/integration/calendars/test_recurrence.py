@@ -2,15 +2,14 @@
 
 import datetime
 import json
-import os
 import pathlib
 import random
 import subprocess
 
 import cases
-from harness import ServerTest, run_dkron
+from harness import ServerTest, run_dkron, sized
 
-RULES = int(os.environ.get("DKRON_RECURRENCE_RULES", "150"))
+RULES = sized(40, 150)
 THIS_YEAR = datetime.date.today().year
 LAST_YEAR_COMPARED = THIS_YEAR + 9
 WEEKDAYS = "MO TU WE TH FR SA SU".split()

@@ -9,9 +9,10 @@ import re
 import subprocess
 
 import cases
+from harness import sized
 from test_job_files import JobCommandTest, ask_oracle
 
-EXPRESSIONS = int(os.environ.get("DKRON_CONVERT_EXPRESSIONS", "40"))
+EXPRESSIONS = sized(15, 40)
 SEED = int(os.environ.get("SEED", "29"))
 STARTS = ["2034-02-27T21:58:30+00:00", "2034-08-14T05:07:30+00:00", "2034-12-31T23:59:30+00:00"]
 # A calendar of several weekdays is expanded for ten years at a time.

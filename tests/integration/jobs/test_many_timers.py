@@ -1,9 +1,9 @@
 """A server with many distant timers schedules before it has loaded them."""
 
 import cases
-from harness import ServerTest, eventually, sized, soon
+from harness import ServerTest, eventually, soon
 
-TIMERS = sized(5_000, 20_000)
+TIMERS = 20_000
 INDEXED = "The index of due times is complete"
 
 
