@@ -18,7 +18,7 @@ INSTALLED_PACKAGES = pathlib.Path("/var/lib/dpkg/status")
 
 
 class Passes:
-    """`find_inputs` returns those of the given files that a test depends on. With `repeats`, no test counts as passed."""
+    """`find_inputs` selects the files that a test depends on. With `repeats`, no test counts as passed."""
 
     def __init__(self, build: pathlib.Path, files: Snapshot, find_inputs: Callable[[Job, Iterable[str]], list[str]],
                  repeats: bool = False) -> None:

@@ -97,6 +97,8 @@ measurement('scrolling leaves time for 50 frames a second', async () => {
 test('the load to come is estimated from some of them', async () => {
   const seen = await open('/');
   const runs = `About ${COUNT.toLocaleString('en')} runs`;
-  await seen.page.getByText(new RegExp(`${runs}, peak at \\d\\d:00 \\(estimated from 1,000 jobs\\)`)).waitFor();
+  await seen.page
+    .getByText(new RegExp(`${runs}, peak at \\d\\d:00 \\(estimated from 1,000 jobs\\)`))
+    .waitFor();
   await finish(seen);
 });

@@ -1,6 +1,6 @@
 """No log entry holds the Raft thread for 100 ms of CPU time, for pipelines of the largest stated sizes.
 
-Each case takes one shape through its life, and prints the longest entry of each phase. Only the soak has the full sizes.
+Each case takes one shape through its life, and prints the longest entry of each phase. Only the soak has full sizes.
 """
 
 import concurrent.futures

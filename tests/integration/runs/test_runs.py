@@ -6,7 +6,6 @@ import os
 import pathlib
 import signal
 import threading
-import time
 
 import cases
 from harness import ZERO_TIME, Server, ServerTest, eventually, once, parse_time, run_dkron, soon
