@@ -1,11 +1,22 @@
 # The simulator: consensus and the leader's code under virtual time, with troubles (docs/internals/testing.md).
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+set(tests ${sources})
+list(FILTER tests INCLUDE REGEX "_test\\.cpp$")
+list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 dkron_unit(sources sim ${sources})
-add_executable(dkron_sim ${sources})
-target_include_directories(dkron_sim PRIVATE .)
-target_compile_options(dkron_sim PRIVATE ${DKRON_COLD_OPTIONS})
-target_link_libraries(dkron_sim PRIVATE dkron_api dkron_leader dkron_memory_store dkron_recover dkron_simulate dkron_warnings)
-dkron_take_headers(dkron_sim dkron_common_headers)
+add_library(dkron_simulations STATIC ${sources})
+target_include_directories(dkron_simulations PUBLIC .)
+target_link_libraries(dkron_simulations
+  PUBLIC dkron_api dkron_leader dkron_memory_store dkron_recover dkron_simulate PRIVATE dkron_warnings)
+add_executable(dkron_sim main.cpp)
+target_link_libraries(dkron_sim PRIVATE dkron_simulations dkron_warnings)
+foreach(target dkron_simulations dkron_sim)
+  target_compile_options(${target} PRIVATE ${DKRON_COLD_OPTIONS})
+  dkron_take_headers(${target} dkron_common_headers)
+endforeach()
+
+# The tests of the checks themselves.
+dkron_test(sim SOURCES ${tests} DEPS dkron_simulations)
 
 # dkron_sim_test(<name> <seeds> <seeds in ./dev soak> <seeds in ./dev check> <argument>...)
 function(dkron_sim_test name seeds soak_seeds check_seeds)

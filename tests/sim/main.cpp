@@ -2,7 +2,8 @@
 //
 //   --seeds=N     the seeds 1..N
 //   --seed=S      that one only (or SEED=S in the environment)
-//   --seconds=T   random seeds for so long; without any of these three, one random seed
+//   --seconds=T   random seeds for so long. It continues after failures, and lists them in the end
+//                 (search.h). Without any of these three, one random seed
 //   --minutes=M   virtual minutes of trouble in each (default 10)
 //   --replication simulate faults that stall replication instead (replication_simulation.h)
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
@@ -21,6 +22,8 @@
 //   --raft        terms, roles and groups of the servers, on stderr
 //   --verbose     the program's own log lines on stderr
 //   --commands    the same with every applied command, in the simulations without Raft
+#include <unistd.h>
+
 #include <chrono>
 #include <algorithm>
 #include <cstdio>
@@ -29,6 +32,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "alerts/simulation.h"
@@ -46,6 +50,7 @@
 #include "recovery/simulation.h"
 #include "replication_simulation.h"
 #include "report.h"
+#include "search.h"
 #include "simulation.h"
 
 namespace dkron::sim {
@@ -155,25 +160,33 @@ bool runs_default(const Wish& wish) {
   return wish.all || wish.scenarios.empty();
 }
 
-void announce(std::uint64_t seed, const std::string& flags) {
+// Calls the simulation, which the flags select, with the seed.
+using Attempt = std::function<void(std::uint64_t seed, const std::string& flags,
+                                   const std::function<void()>& simulation)>;
+
+void attempt_here(std::uint64_t seed, const std::string& flags,
+                  const std::function<void()>& simulation) {
   name_simulation(seed, flags);
   std::printf("seed %llu ", static_cast<unsigned long long>(seed));
   std::fflush(stdout);
+  simulation();
 }
 
-void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
-                  const std::function<std::string(std::uint64_t)>& scenario) {
-  announce(seed, flag);
-  const std::string story = scenario(seed);
+void run_scenario(std::uint64_t seed, const Wish& wish, const NamedScenario& scenario) {
+  const std::string story = scenario.simulate(seed);
   std::printf("%s\n", story.c_str());
-  if (wish.twice && scenario(seed) != story) fail_simulation("the same seed tells another history");
+  if (wish.twice && scenario.simulate(seed) != story)
+    fail_simulation("the same seed tells another history");
+}
+
+std::string flags_of(const Wish& wish, Layout layout) {
+  return "--minutes=" + std::to_string(wish.minutes) +
+         (layout == Layout::TwoRegions ? " --regions" : "") +
+         (layout == Layout::ThreeSites ? " --sites" : "") +
+         (wish.promise.empty() ? "" : " --promise=" + wish.promise);
 }
 
 void run_cluster(std::uint64_t seed, const Wish& wish, Layout layout, Summary* total) {
-  announce(seed, "--minutes=" + std::to_string(wish.minutes) +
-                     (layout == Layout::TwoRegions ? " --regions" : "") +
-                     (layout == Layout::ThreeSites ? " --sites" : "") +
-                     (wish.promise.empty() ? "" : " --promise=" + wish.promise));
   const Summary s = simulate(seed, wish, layout);
   std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
               describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));
@@ -183,31 +196,49 @@ void run_cluster(std::uint64_t seed, const Wish& wish, Layout layout, Summary* t
   *total += s;
 }
 
-void run(std::uint64_t seed, const Wish& wish, Summary* total) {
-  for (const auto& [flag, scenario] : scenarios_of(wish)) {
-    if (wish.all || wish.scenarios.contains(flag)) run_scenario(seed, wish, flag, scenario);
+void run(std::uint64_t seed, const Wish& wish, const Attempt& attempt, Summary* total) {
+  for (const NamedScenario& scenario : scenarios_of(wish)) {
+    if (wish.all || wish.scenarios.contains(scenario.flag))
+      attempt(seed, scenario.flag, [&] { run_scenario(seed, wish, scenario); });
   }
   if (!runs_default(wish)) return;
-  if ((!wish.regions && !wish.sites) || wish.all) run_cluster(seed, wish, Layout::OneSite, total);
-  if (wish.regions || wish.all) run_cluster(seed, wish, Layout::TwoRegions, total);
-  if (wish.sites || wish.all) run_cluster(seed, wish, Layout::ThreeSites, total);
+  const auto run_layout = [&](Layout layout) {
+    attempt(seed, flags_of(wish, layout), [&] { run_cluster(seed, wish, layout, total); });
+  };
+  if ((!wish.regions && !wish.sites) || wish.all) run_layout(Layout::OneSite);
+  if (wish.regions || wish.all) run_layout(Layout::TwoRegions);
+  if (wish.sites || wish.all) run_layout(Layout::ThreeSites);
+}
+
+int search_seeds(const Wish& wish) {
+  Search search("/proc/" + std::to_string(getpid()) + "/exe");
+  // One flag can select several simulations, and the other process runs them all.
+  std::pair<std::uint64_t, std::string> last;
+  const Attempt attempt = [&](std::uint64_t seed, const std::string& flags, const auto&) {
+    if (last == std::pair(seed, flags)) return;
+    last = {seed, flags};
+    search.run(seed, flags + (wish.twice ? " --twice" : ""));
+  };
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(wish.seconds);
+  for (std::uint64_t seed = 1; seed <= wish.seeds; ++seed) run(seed, wish, attempt, nullptr);
+  while (std::chrono::steady_clock::now() < until) run(any_seed(), wish, attempt, nullptr);
+  std::printf("\n%s", search.report().c_str());
+  return search.has_failures() ? 1 : 0;
 }
 
 int run_all(const Wish& wish) {
   check_job_generators();
   Summary total;
   if (wish.seed != 0) {
-    run(wish.seed, wish, &total);
+    run(wish.seed, wish, attempt_here, &total);
     return 0;
   }
-  std::uint64_t done = 0;
-  for (; done < wish.seeds; ++done) run(done + 1, wish, &total);
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(wish.seconds);
-  for (; done == 0 || std::chrono::steady_clock::now() < until; ++done) {
-    run(any_seed(), wish, &total);
-  }
+  if (wish.seconds > 0) return search_seeds(wish);
+  const std::uint64_t seeds = std::max<std::uint64_t>(wish.seeds, 1);
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+    run(wish.seeds == 0 ? any_seed() : seed, wish, attempt_here, &total);
   if (!runs_default(wish)) return 0;
-  std::printf("%llu seeds, %s of virtual time: %s\n", static_cast<unsigned long long>(done),
+  std::printf("%llu seeds, %s of virtual time: %s\n", static_cast<unsigned long long>(seeds),
               format_duration(total.simulated).c_str(), describe(total).c_str());
   return 0;
 }

@@ -14,6 +14,9 @@ namespace dkron::sim {
 void name_simulation(std::uint64_t seed, std::string flags);
 // Prints what is wrong, and how to see it again; ends the program with status 1.
 [[noreturn]] void fail_simulation(const std::string& what);
+// What it prints before the message, and the command that it prints after it.
+std::string failure_prefix(std::uint64_t seed);
+std::string repeat_command(std::uint64_t seed, const std::string& flags);
 
 // The value of a step that only a bug can make fail.
 template <class T>
