@@ -15,12 +15,15 @@ inline Duration delay_by_schedule(const model::Job& job) {
   return has_delay ? schedule->delay() : Duration(0);
 }
 
-inline bool differs_only_in_jitter(const model::Job& before, const model::Job& job) {
-  return before.schedule == job.schedule && before.schedules == job.schedules &&
-         before.timezone == job.timezone && before.dst_policy == job.dst_policy &&
-         before.starts_at == job.starts_at && before.only_on == job.only_on &&
-         before.not_on == job.not_on && before.on_closed == job.on_closed && !before.disabled &&
-         !before.is_child();
+// Whether `next` is the time `pending` of the job before the edit, with the edited job's delay. It
+// must still be a time of the job, whatever else the edit has changed.
+inline bool is_moved_by_jitter(const model::Job& before, const model::Job& edited, Instant pending,
+                               Instant next) {
+  const auto schedule = model::parse_schedule(edited, TimeZone::utc());
+  return schedule && !pending.is_zero() && before.schedule == edited.schedule &&
+         before.schedules == edited.schedules && before.timezone == edited.timezone &&
+         next - delay_by_schedule(edited) == pending - delay_by_schedule(before) &&
+         next >= edited.starts_at && schedule->next_after(next - nanoseconds(1)) == next;
 }
 
 // Where the job's newest decided time lies after the edit; zero unless it has become later.

@@ -360,11 +360,10 @@ void Witness::forget_future(Watched* w, Instant now) {
   }
 }
 
-// Whether an edit leaves a job that has an activation ahead its schedule, but for the jitter.
-bool Witness::keeps_its_times(const Watched& before, const model::Job& job, Instant now) {
+// Whether the job has no due time without an outcome.
+bool Witness::is_up_to_date(const Watched& before, Instant now) {
   const Instant after = before.newest <= now ? std::max(now, before.moved_before_edit) : now;
-  return before.schedule && before.next == before.schedule->next_after(after) &&
-         differs_only_in_jitter(before.job, job);
+  return before.schedule && before.next == before.schedule->next_after(after);
 }
 
 // The first activation of a new or edited job, from the definition alone.
@@ -392,8 +391,8 @@ void Witness::check_first(const Watched& before, const model::Job& job, Instant 
         // With another jitter it is still the same one, unless the leader had read the job before
         // it went on.
         right = next == schedule->next_after(std::max(from, before.moved_newest)) ||
-                (keeps_its_times(before, job, now) &&
-                 next - schedule->delay() == before.next - before.schedule->delay());
+                (is_up_to_date(before, now) &&
+                 is_moved_by_jitter(before.job, job, before.next, next));
         break;
     }
   }

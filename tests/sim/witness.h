@@ -149,7 +149,7 @@ class Witness {
   void reload(const std::string& name, const std::vector<Edit>& edits);
   void check_skip(const Watched& before, Instant next) const;
   static void forget_future(Watched* watched, Instant now);
-  static bool keeps_its_times(const Watched& before, const model::Job& job, Instant now);
+  static bool is_up_to_date(const Watched& before, Instant now);
   void check_first(const Watched& before, const model::Job& job, Instant now, Instant next) const;
   void check_edit_lost_nothing(const Watched& before, const model::Job& job, Instant now);
   void check_region(const state::Change& change);
