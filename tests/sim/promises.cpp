@@ -14,6 +14,7 @@
 #include "domain/model/rows.h"
 #include "owed.pb.h"
 #include "random_job.h"
+#include "slot_wait.h"
 #include "starts/node_wait.h"
 #include "starts/promise.h"
 #include "storage/store/keys.h"
@@ -279,13 +280,16 @@ void Promises::check_deadlines(Instant now) const {
   }
   const state::OpenWork work = must(state::list_open_work(reader_));
   for (const store::OpenGroup& run : work.groups) {
-    const Duration limit = must(state::find_job(reader_, run.uid()))->max_run_time;
+    const model::Job job = must(state::find_job(reader_, run.uid())).value();
+    const model::Job root = must(state::find_job(reader_, run.root().uid())).value_or(job);
+    const Duration limit = job.max_run_time;
     for (const store::Target& target : run.targets()) {
       if (target.phase() == store::Target::FINAL) continue;
       const auto pool = must(state::find_pool(reader_, target.pool())).value_or(store::Pool());
       const bool is_waiting = target.phase() == store::Target::WAITING;
-      if (is_waiting && now - std::max(get_time(target.waiting_since()), resumed_at_) >
-                            state::max_wait_of(pool) + kPromptly)
+      const SlotWait wait{now - std::max(get_time(target.waiting_since()), resumed_at_),
+                          time_.now() - elected_at_, state::max_wait_of(pool), can_find_node(job)};
+      if (is_waiting && waits_too_long(wait, root, kPromptly))
         broken(run.uid(), now, "a run waits for longer than max_wait");
       if (is_waiting && !target.has_admitted_at()) continue;
       const Instant admitted = state::admission_time(run, target);

@@ -47,6 +47,7 @@ class Promises {
   std::uint64_t restores() const { return restores_; }
 
   void on_process(std::uint64_t uid, std::int64_t group);
+  void on_new_leader() { elected_at_ = time_.now(); }
 
   // For state::notify().
   void on_change(const state::AttemptOpened& attempt);
@@ -86,6 +87,7 @@ class Promises {
   std::uint64_t index_ = 0;
   std::map<std::uint64_t, JobHistory> jobs_;
   bool is_paused_ = false;
+  Duration elected_at_{0};
   Instant resumed_at_;
   Instant restored_at_;
   store::DrainedNodes drained_;

@@ -113,6 +113,7 @@ void Witness::on_leader(const std::string& server, std::uint64_t term,
   if (leader != server) {
     fail_simulation(leader + " and " + server + " both lead in term " + std::to_string(term));
   }
+  if (is_newest) promises_.on_new_leader();
   if (is_newest) start_promises_.on_new_leader();
   if (is_newest && last_log_index < last_index()) {
     fail_simulation(server + " leads in term " + std::to_string(term) + " with a log up to entry " +
