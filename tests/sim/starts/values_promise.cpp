@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/state/typed_rows.h"
-#include "pipelines/transition.h"
 
 namespace dkron::sim {
 
@@ -11,12 +10,13 @@ void ValuesPromise::on_changes(const state::Changes& changes) {
   for (const state::Change& change : changes) {
     if (const auto* opened = std::get_if<state::AttemptOpened>(&change)) {
       if (opened->pipeline == nullptr) continue;
-      add_run(opened->group,
-              {opened->job, opened->origin.root_group, opened->pipeline->has_children});
+      add_run(opened->group, {opened->job, opened->origin.root_group, opened->origin.root_uid,
+                              opened->pipeline->has_children});
     } else if (const auto* waiting = std::get_if<state::AttemptWaiting>(&change)) {
       const store::OpenGroup& run = *waiting->run;
       if (run.has_step())
-        add_run(run.group(), {waiting->job, run.root().group(), run.step().has_children()});
+        add_run(run.group(),
+                {waiting->job, run.root().group(), run.root().uid(), run.step().has_children()});
     } else if (const auto* finished = std::get_if<state::AttemptFinished>(&change)) {
       on_finished(*finished);
     }
@@ -35,26 +35,31 @@ void ValuesPromise::add_run(std::int64_t group, StepRun run) {
   run.is_replay = !must(state::read_message<store::OpenGroup>(reader(), key)).repeats().empty();
   if (run.root == 0) {
     run.root = group;
+    run.root_uid = run.job->uid;
     pipelines_.try_emplace(group);
   }
-  const auto steps = pipelines_.find(run.root);
-  if (steps == pipelines_.end()) return;
+  const auto found = pipelines_.find(run.root);
+  if (found == pipelines_.end()) return;
+  auto& [runs, stored] = found->second;
+  store::Root root;
+  root.set_uid(run.root_uid);
+  root.set_group(run.root);
+  PipelineRows current = PipelineRows::read(reader(), root);
+  const bool is_deleted = current.steps.empty();
+  if (!is_deleted) stored = std::move(current);
   if (run.root != group) {
-    store::Root root;
-    root.set_uid(runs_.at(run.root).job->uid);
-    root.set_group(run.root);
-    PipelineRows stored = PipelineRows::read(reader(), root);
     run.is_replay |= !stored.run.inherited().empty();
     for (const auto& [name, distance] : stored.steps[run.job->name].ancestors) {
       run.ancestors.insert(name);
-      const std::vector<std::int64_t>& groups = steps->second[name];
+      if (is_deleted) continue;  // The earlier rows do not show what a resume has discarded since.
+      const std::vector<std::int64_t>& groups = runs[name];
       // A resume discards the values of the steps that it is going to repeat.
       const bool is_resumed = stored.run.revision() > 0;
       if (groups.size() == 1 && (!is_resumed || stored.steps[name].row.group() == groups[0]))
         expect_values_of(runs_.at(groups[0]), is_resumed, &run.expected);
     }
   }
-  steps->second[run.job->name].push_back(group);
+  runs[run.job->name].push_back(group);
   runs_.emplace(group, std::move(run));
 }
 

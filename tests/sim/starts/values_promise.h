@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "pipelines/transition.h"
 #include "process_values.h"
 #include "starts/promise.h"
 
@@ -37,6 +38,7 @@ class ValuesPromise final : public Promise {
   struct StepRun {
     std::shared_ptr<const model::Job> job;
     std::int64_t root = 0;
+    std::uint64_t root_uid = 0;  // A restore can give the root another one.
     bool has_children = false;
     std::set<std::string> ancestors{};
     bool is_replay = false;  // Or it is below one that began a pipeline run.
@@ -46,6 +48,11 @@ class ValuesPromise final : public Promise {
     std::set<AttemptId> retried{};
     bool is_finished = false;
     bool is_uncertain = false;  // A result was lost or corrected.
+  };
+  struct Pipeline {
+    std::map<std::string, std::vector<std::int64_t>> runs;  // By job.
+    // As they were last stored. A later command of the same entry can delete them.
+    PipelineRows rows;
   };
   struct Origin {
     std::int64_t group = 0;
@@ -58,8 +65,8 @@ class ValuesPromise final : public Promise {
   void check_origin(const StepRun& run, const std::string& name, const std::string& value) const;
 
   std::map<std::int64_t, StepRun> runs_;  // By group.
-  // The runs of each pipeline run, by job. One that began before a restore has none.
-  std::map<std::int64_t, std::map<std::string, std::vector<std::int64_t>>> pipelines_;
+  // By the root's group. Those that began before a restore of everything are missing.
+  std::map<std::int64_t, Pipeline> pipelines_;
   std::map<std::string, Origin> origins_;  // By value.
   std::set<std::int64_t> seen_;            // Groups, including those before a restore.
 };
