@@ -13,6 +13,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "starts/node_wait.h"
+#include "starts/paused_time.h"
 #include "starts/promise.h"
 
 namespace dkron::sim {
@@ -86,17 +87,7 @@ class DeadlinePromise final : public Promise {
 
  private:
   Duration paused_between(Instant since, Instant until) const {
-    const store::SchedulerState scheduler = must(state::read_scheduler(reader()));
-    Duration paused{0};
-    const auto add = [&](const store::SchedulerPause& pause) {
-      const Instant end = pause.has_until() ? model::get_time(pause.until()) : until;
-      const Instant start = std::max(since, model::get_time(pause.since()));
-      paused += std::max(Duration(0), std::min(end, until) - start);
-      since = std::max(since, std::min(end, until));
-    };
-    std::ranges::for_each(scheduler.past(), add);
-    if (scheduler.has_pause()) add(scheduler.pause());
-    return paused;
+    return paused_time(must(state::read_scheduler(reader())), since, until);
   }
 
   bool has_waited_for_slot(const state::InstantsSkipped& skipped) const {
