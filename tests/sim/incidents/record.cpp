@@ -15,6 +15,8 @@ constexpr const char* kPauseKey = "scheduler_paused";
 constexpr Duration kObservationGap = seconds(1);
 // The leader has read the state that long before it writes a message.
 constexpr Duration kReadingTime = seconds(3);
+// An incident opens about five seconds after the leader has read of its problem.
+constexpr Duration kOpeningTime = seconds(10);
 
 // Whether the incident also covers the work that its problem has cost.
 bool is_shared(const std::string& key) {
@@ -106,22 +108,28 @@ bool IncidentRecord::has_new_leader(Instant from, Instant to) const {
          std::ranges::any_of(leaders_, [&](Instant at) { return from <= at && at <= to; });
 }
 
+// When the first leader since `from` has lasted a minute.
+Instant IncidentRecord::find_lasting_leader(Instant from) const {
+  while (has_new_leader(from, from + minutes(1))) from = from + kObservationGap;
+  return from + minutes(1);
+}
+
 void IncidentRecord::check_reported(const std::string& key, const Period& problem) const {
   const Instant end = problem.to.value();
   if (key == kOutageKey) {
     // If no server has survived, the next leader that lasts reports it.
     if (end - problem.from >= minutes(1) &&
-        !overlaps(incidents_, key, problem.from, end + minutes(10)))
+        !overlaps(incidents_, key, problem.from, find_lasting_leader(end)))
       fail_simulation("the outage from " + at_text(problem.from) + " is never reported");
     return;
   }
   for (Instant at = problem.from + minutes(1); at <= end; at = at + seconds(5)) {
-    const auto has_incident = [&](const std::string& one) {
-      return overlaps(incidents_, one, at, at);
+    // A new problem of the job can follow the one that the shared incident has covered.
+    const auto is_shared_in = [&](const std::string& one) {
+      return key.starts_with("job/") && overlaps(incidents_, one, at - kOpeningTime, at);
     };
     const bool is_open =
-        has_incident(key) ||
-        (key.starts_with("job/") && (has_incident(kOutageKey) || has_incident(kPauseKey)));
+        overlaps(incidents_, key, at, at) || is_shared_in(kOutageKey) || is_shared_in(kPauseKey);
     if (!is_open && !has_new_leader(at - minutes(1), at))
       fail_simulation(fmt::format("{} is wrong since {}, but has no incident at {}", key,
                                   at_text(problem.from), at_text(at)));

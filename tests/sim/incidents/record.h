@@ -4,7 +4,8 @@
 //
 //  1. Apart from duplicates with the same ID, each key is opened, perhaps updated, and resolved.
 //  2. A problem that lasts a minute under one leader is in an incident by then, and until it ends.
-//     So is an outage of a minute.
+//     After a shared incident, a job's own has ten seconds to open. An outage of a minute is
+//     reported by the time that a leader has lasted a minute.
 //  3. No incident opens without a problem, or resolves while its problem lasts.
 //  4. In the end, every incident is resolved.
 //  5. No heartbeat arrives once an alert has waited for a receiver that cannot take it.
@@ -50,6 +51,7 @@ class IncidentRecord {
   static void follow(Instant now, const std::set<std::string>& present, Periods* all);
   static bool overlaps(const Periods& all, const std::string& key, Instant from, Instant to);
   bool has_new_leader(Instant from, Instant to) const;
+  Instant find_lasting_leader(Instant from) const;
   void check_not_silenced(const std::string& key, Instant at) const;
   void check_reported(const std::string& key, const Period& problem) const;
   void check_miss_reported(const std::string& key, Instant at) const;
