@@ -42,19 +42,19 @@ struct Fleet::Program {
 
 Fleet::Fleet(SimTime& time, Random& random, const Clock& clock, const Faults& faults,
              const SimNetwork& network, std::size_t nodes, std::size_t limit)
-    : time_(time),
+    : paced(limit),
+      time_(time),
       random_(random),
       clock_(clock),
       faults_(faults),
-      network_(network),
-      limit_(limit) {
+      network_(network) {
   for (std::size_t i = 0; i < nodes; ++i) {
     Node& node = *nodes_.emplace_back(std::make_unique<Node>());
     node.name = std::string("node") + static_cast<char>('1' + i);
     node.machine = std::make_shared<SimMachine>(time, random);
     node.machine->on_process = [this, &node](const RunKey& key, std::uint64_t fence) {
       ++started_;
-      node.scheduled_waiting.erase(key);
+      paced.remove(node.name, key);
       on_process(node.name, key, fence);
     };
     node.machine->on_values = [this](const ProcessValues& process) { on_values(process); };
@@ -85,28 +85,19 @@ void Fleet::order(const std::string& name, rpc::RunRequest request,
   const bool is_for_this_disk = request.launch->journal == node.journal;
   const bool is_new =
       node.ordered_in.try_emplace(key, is_for_this_disk ? node.machine->boot() : 0).second;
-  const bool is_scheduled =
-      !request.launch->scheduled_at.is_zero() && key.attempt == 1 && !is_backfill(key.group);
+  const bool is_scheduled = !request.launch->scheduled_at.is_zero();
   const node::NodeRuns& runs = node.program->own->runs();
   // The dispatch for a deleted job has no executor, so nothing can be reattached after a crash.
   if (request.job.executor.empty() && !runs.is_known(key)) node.ordered_in[key] = 0;
   const std::size_t before = runs.waiting();
   node.program->own->order(std::move(request), std::move(stream));
-  if (is_new && is_scheduled && runs.waiting() > before) node.scheduled_waiting.insert(key);
-  check_waiting();
-}
-
-void Fleet::check_waiting() {
+  if (is_new && is_scheduled && runs.waiting() > before) paced.add(name, key);
   most_waiting_ = std::max(most_waiting_, waiting());
-  std::size_t scheduled = 0;
-  for (const auto& node : nodes_) scheduled += node->scheduled_waiting.size();
-  if (scheduled > limit_)
-    fail_simulation(std::to_string(scheduled) + " scheduled runs wait for a process");
 }
 
 Result<bool> Fleet::stop(const rpc::StopOrder& order) {
   Node& node = *nodes_[index_of(order.node_name)];
-  node.scheduled_waiting.erase(order.run);
+  paced.remove(node.name, order.run);
   return node.program->own->stop(order);
 }
 
@@ -117,7 +108,7 @@ const node::NodeRuns& Fleet::runs(const std::string& node) const {
 // A server that dies does not answer, and no answer crosses a link that was cut meanwhile.
 void Fleet::deliver(Node& node, rpc::RunResult result, rpc::ServerService::OnResult done) {
   const RunKey key{result.uid, result.execution.group, result.execution.attempt};
-  node.scheduled_waiting.erase(key);
+  paced.remove(node.name, key);
   node.machine->check_result(key, result.execution, node.ordered_in.at(key));
   SimLoop& loop = node.program->loop;
   const auto answer = [post = loop.poster(),
@@ -150,7 +141,7 @@ void Fleet::crash(std::size_t i, Loss loss) {
   ++crashes_;
   node.machine->kill_program();
   node.program.reset();
-  node.scheduled_waiting.clear();
+  paced.remove_all(node.name);
   if (loss != Loss::Program) node.machine->lose_power();
   if (loss == Loss::Disk) node.machine->lose_disk();
 }

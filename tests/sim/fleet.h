@@ -9,10 +9,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
+#include "paced_runs.h"
 #include "roles/node/own_runs.h"
 #include "sim_machine.h"
 #include "sim_network.h"
@@ -38,7 +38,7 @@ class Fleet {
 
   std::function<void(const std::string& node, const RunKey&, std::uint64_t fence)> on_process;
   std::function<void(const ProcessValues&)> on_values = [](const ProcessValues&) {};
-  std::function<bool(std::int64_t group)> is_backfill;
+  PacedRuns paced;
   // Null: that node reaches nobody who leads.
   std::function<Headquarters*(const std::string& node)> find_headquarters;
 
@@ -80,11 +80,8 @@ class Fleet {
     // Of each run that was ever ordered here: the boot of the machine, 0 when it was meant for an
     // earlier disk.
     std::map<RunKey, std::uint64_t> ordered_in;
-    // What the launcher started and so must hold back when too much waits, and has no process yet.
-    std::set<RunKey> scheduled_waiting;
   };
   std::size_t index_of(const std::string& node) const;
-  void check_waiting();
   void deliver(Node& node, rpc::RunResult result, rpc::ServerService::OnResult done);
 
   SimTime& time_;
@@ -93,7 +90,6 @@ class Fleet {
   const Faults& faults_;
   const SimNetwork& network_;
   std::vector<std::unique_ptr<Node>> nodes_;
-  const std::size_t limit_;
   std::size_t most_waiting_ = 0;
   std::uint64_t started_ = 0;
   std::uint64_t lost_ = 0;

@@ -200,6 +200,7 @@ void Promises::check_launch(const store::LaunchCommand& launch, const store::Lau
   if (answer.reason() == LedgerRow::QUEUED) history.queued = time;
   if (!answer.launched()) return;
   history.delay = delay;
+  if (job->pool.empty() && !launch.has_limited_node()) paced_groups_.insert(launch.group());
 }
 
 void Promises::check_catch_up(const model::Job& job, const store::LaunchCommand& launch,

@@ -40,7 +40,8 @@ class Promises {
   // Describes a running backfill of a job that has a node.
   std::optional<std::string> find_unfinished_backfill() const;
 
-  bool is_backfill(std::int64_t group) const { return backfill_groups_.contains(group); }
+  // Whether it is the run of a scheduled time that has waited neither in a queue nor for a slot.
+  bool is_paced(std::int64_t group) const { return paced_groups_.contains(group); }
   std::uint64_t backfill_runs() const { return backfill_groups_.size(); }
   std::uint64_t catch_ups() const { return catch_ups_; }
   std::uint64_t pool_runs() const { return pool_runs_; }
@@ -96,6 +97,7 @@ class Promises {
   std::set<std::pair<std::uint64_t, std::int64_t>> with_loss_;
   std::map<std::pair<std::uint64_t, std::int64_t>, Instant> abandoned_;  // With their times.
   std::set<std::int64_t> backfill_groups_;
+  std::set<std::int64_t> paced_groups_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, Instant> backfilled_;  // By job and backfill.
   std::uint64_t catch_ups_ = 0;
   std::uint64_t pool_runs_ = 0;

@@ -27,8 +27,8 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, Layout layout)
       return milliseconds(sites.site_of(from) == sites.site_of(to) ? 0 : 40);
     };
   }
-  fleet_.is_backfill = [this](std::int64_t group) {
-    return witness_.promises().is_backfill(group);
+  fleet_.paced.is_paced = [this](std::int64_t group) {
+    return witness_.promises().is_paced(group);
   };
   fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
   fleet_.on_process = [this](const std::string& node, const RunKey& key, std::uint64_t fence) {

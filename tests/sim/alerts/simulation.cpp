@@ -27,7 +27,6 @@ class AlertHistory final : private leader::Transport {
     settings_->digest = seconds(happens(random_, 500) ? 10 : 0);
     fleet_.find_headquarters = [this](const std::string&) { return leader_.get(); };
     fleet_.on_process = [](const auto&...) {};
-    fleet_.is_backfill = [](std::int64_t) { return false; };
   }
 
   std::string simulate() {

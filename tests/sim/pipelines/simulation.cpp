@@ -27,7 +27,6 @@ class BusyPipelines {
     scenario_.restores = one_in(3);
     scenario_.edits = one_in(2);
     scenario_.crashes = one_in(3);
-    fleet_.is_backfill = [](std::int64_t) { return false; };
     fleet_.find_headquarters = [this](const std::string& node) {
       return network_.is_open(node, LoneLeader::kName) ? leader_.get() : nullptr;
     };

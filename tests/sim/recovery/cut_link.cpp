@@ -66,7 +66,6 @@ class CutLink {
     explicit Site(CutLink& world)
         : fleet(world.time_, world.random_, world.clock_, world.faults_, world.network_, 2,
                 SIZE_MAX) {
-      fleet.is_backfill = [](std::int64_t) { return false; };
       fleet.on_process = [&world](const auto&, const RunKey& key, auto) { world.on_process(key); };
     }
     Fleet fleet;

@@ -23,7 +23,6 @@ namespace {
 class LoadedRecoveries {
  public:
   explicit LoadedRecoveries(std::uint64_t seed) : random_(seed) {
-    fleet_.is_backfill = [](std::int64_t) { return false; };
     fleet_.find_headquarters = [this](const std::string& node) {
       return network_.is_open(node, LoneLeader::kName) ? leader_.get() : nullptr;
     };
