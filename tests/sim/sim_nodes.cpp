@@ -50,7 +50,6 @@ std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
                                          const needs::Needs& needs) override {
       return nodes_.select(tags, needs);
     }
-    std::uint64_t revision() const override { return nodes_.peers().revision(); }
     bool is_alive(const std::string& node) const override { return nodes_.is_alive(node); }
     bool is_drained(const std::string& node) const override {
       return nodes_.peers().is_drained(node) || nodes_.peers().is_standby(node);

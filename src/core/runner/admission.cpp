@@ -54,8 +54,7 @@ void Admission::unreserve_all() {
 
 void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid,
                      std::size_t targets) {
-  queues_[node].emplace(ticket, Held{uid, targets});
-  ++held_;
+  if (queues_[node].emplace(ticket, Held{uid, targets}).second) ++held_;
 }
 
 // By ticket over all nodes, since what one job takes is missing for the others.

@@ -38,7 +38,17 @@ void CatchUp::on_launched(std::uint64_t uid, Instant time, Instant now) {
   const auto found = jobs_.find(uid);
   if (found == jobs_.end()) return;
   found->second.delay = now - time;
+  found->second.launched_at = now;
+  found->second.left_key_at = Instant();
   if (now - time < kCaughtUp) jobs_.erase(found);
+}
+
+std::optional<Instant> CatchUp::leave_key(std::uint64_t uid, Instant awake_since, Instant now) {
+  const auto found = jobs_.find(uid);
+  if (found == jobs_.end() || found->second.launched_at < awake_since) return std::nullopt;
+  Instant& since = found->second.left_key_at;
+  if (since.is_zero() || since > now) since = now;
+  return now - since < kTurnTime ? std::optional(since + kTurnTime) : std::nullopt;
 }
 
 }  // namespace dkron::runner

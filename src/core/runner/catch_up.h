@@ -26,6 +26,10 @@ class CatchUp {
                                     Instant now);
   // A run for `time` was committed, having been proposed at `now`.
   void on_launched(std::uint64_t uid, Instant time, Instant now);
+  // After each of its runs, a catch-up leaves its concurrency key to a queued run of another job
+  // that has its turn. Returns until when; nullopt if that has passed, or if it has launched no run
+  // since `awake_since`.
+  std::optional<Instant> leave_key(std::uint64_t uid, Instant awake_since, Instant now);
 
   void forget(std::uint64_t uid) { jobs_.erase(uid); }
   void clear() { jobs_.clear(); }
@@ -33,10 +37,14 @@ class CatchUp {
  private:
   // A launch with less delay ends the catch-up.
   static constexpr Duration kCaughtUp = milliseconds(100);
+  // A turn that is not taken within this time waits for something else, such as a node.
+  static constexpr Duration kTurnTime = milliseconds(500);
 
   struct Progress {
     Instant backlog_until;
     Duration delay{0};  // Of the latest launch; zero before the first.
+    Instant launched_at{};
+    Instant left_key_at{};  // Zero if it has not done so since that launch.
   };
   std::unordered_map<std::uint64_t, Progress> jobs_;  // Only those that are catching up.
 };

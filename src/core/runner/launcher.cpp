@@ -1,10 +1,10 @@
 #include "core/runner/launcher.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "core/runner/due/barred_times.h"
+#include "core/runner/due/conflicts.h"
 #include "core/runner/due/step_commands.h"
 #include "core/runner/node_choice.h"
 #include "core/runner/node_waits.h"
@@ -13,7 +13,6 @@
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
-#include "core/state/start/policy.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
@@ -25,6 +24,8 @@ using scheduler::Step;
 namespace {
 
 constexpr std::uint32_t kRecountLimit = 60;
+// All due jobs of a key are planned again together, so a larger proposal is retried less often.
+constexpr std::int64_t kCommandsPerRetryPause = 16;
 constexpr std::size_t kCachedJobs = 60'000;
 constexpr std::size_t kCachedInfrequentJobs = 5'000;
 // A shorter backlog is just the jobs of one second, which are launched one after another.
@@ -36,10 +37,6 @@ constexpr DueQueue::LaneId kHeldLane = UINT64_MAX;
 
 // Were they different, new activations would be asked for and not given.
 static_assert(scheduler::Scheduler::kClockBack == state::kClockBack);
-
-bool awaits_own_run(const state::JobSummary& summary, const model::Job& job) {
-  return summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue");
-}
 
 bool is_caused_by_delay(scheduler::MissReason reason) {
   using enum scheduler::MissReason;
@@ -67,6 +64,26 @@ Launcher::Launcher(Services services, GroupIds& groups, const LaunchOptions& opt
             return renew_activation(job, zone, now);
           }) {}
 
+KeyPlanner::Callbacks Launcher::make_key_callbacks() {
+  const auto propose_round = [this](LaunchBatch batch, const auto& then) {
+    const std::int64_t pauses = 1 + std::ssize(batch.commands) / kCommandsPerRetryPause;
+    propose(std::move(batch), [this, pauses, then](bool is_committed) {
+      if (!is_committed && pauses > 1)
+        retry_alarm_.after(kRetryPause * pauses, [this] { try_again(); });
+      then(is_committed);
+    });
+  };
+  const auto leave_out = [this](std::uint64_t uid) {
+    const Instant now = services_.clock.wall();
+    state::JobSummary job;
+    if (!services_.index.find(uid, &job) || !is_due(job, now)) return arm(uid);
+    cache_.erase(uid);
+    put_off(uid, now + kRetryPause);
+  };
+  return {std::bind_front(&Launcher::plan, this), std::bind_front(&Launcher::add_or_wait, this),
+          propose_round, leave_out};
+}
+
 std::size_t Launcher::start(const Decided& decided) {
   DK_ASSERT(!term_.is_active());
   term_.begin();
@@ -89,6 +106,7 @@ void Launcher::stop() {
   decided_ = {};
   timetable_.stop();
   read_ahead_.clear();
+  keys_.clear();
   renewal_.stop();
   admission_.release_all();
   admission_.unreserve_all();
@@ -113,6 +131,7 @@ void Launcher::on_change(const state::JobChanged& change) {
   if (change.definition_changed) {
     loading_.erase(job.uid);
     read_ahead_.forget(job.uid);
+    keys_.forget(job.uid);
     if (!job.next.is_zero() && job.next < services_.clock.wall()) excused_.insert(job.uid);
   }
   // A job that is only saved again keeps its place.
@@ -189,7 +208,7 @@ void Launcher::on_due(const std::vector<std::uint64_t>& uids) {
 void Launcher::give_turns() {
   const std::size_t in_flight = due_.taken() - std::min(due_.taken(), admission_.held());
   const auto uids = due_.take(kJobsInFlight - std::min(in_flight, kJobsInFlight));
-  launch_together(uids);
+  launch(uids);
   watch_backlog();
   expect_turns(uids.empty() ? kRoomPause : Duration(0));
 }
@@ -213,55 +232,38 @@ void Launcher::put_off(std::uint64_t uid, Instant until) {
   timetable_.postpone(uid, until);
 }
 
-void Launcher::launch_together(const std::vector<std::uint64_t>& uids) {
-  evict_keyed_jobs(uids, services_.index, deferred_, services_.clock.wall() - kBriefBacklog,
-                   &cache_);
-  launch(uids);
-}
-
 void Launcher::launch(const std::vector<std::uint64_t>& uids) {
   for (std::size_t first = 0; first < uids.size(); first += kBatchJobs) {
-    std::vector<raft::Command> commands;
-    std::vector<Pending> pending;
+    LaunchBatch batch;
     std::vector<std::uint64_t> unknown;
-    bool has_keyed_job = false;
     for (std::size_t i = first; i < std::min(first + kBatchJobs, uids.size()); ++i) {
       state::JobSummary summary;
       if (!services_.index.find(uids[i], &summary)) {
         due_.remove(uids[i]);
         cache_.erase(uids[i]);
-      } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
+      } else if (const auto cached = cache_.find(uids[i]); cached != cache_.end()) {
+        Planned& planned = cached->second;
         const std::size_t held = admission_.held();
-        add_commands(summary, planned->second, &commands, &pending);
-        planned->second.facts.reset();
-        has_keyed_job = has_keyed_job || !planned->second.job->concurrency_key.empty();
-        const bool is_needed =
-            admission_.held() > held || is_worth_caching(summary, planned->second);
+        const Instant now = services_.clock.wall();
+        if (!is_due(summary, now)) {
+          arm(summary.uid);
+        } else if (!planned.job->concurrency_key.empty()) {
+          keys_.add_job(planned.job->concurrency_key, summary.uid);
+        } else {
+          add_or_wait(summary, planned, plan(summary, planned, now), false, now, &batch);
+        }
+        planned.facts.reset();
+        const bool is_needed = admission_.held() > held || is_worth_caching(summary, planned);
         // The time zone may be installed before the job is due again.
-        if (!is_needed || planned->second.is_estimate || loading_.contains(uids[i]))
-          cache_.erase(planned);
+        if (!is_needed || planned.is_estimate || loading_.contains(uids[i])) cache_.erase(cached);
       } else {
         unknown.push_back(uids[i]);
       }
     }
     if (!unknown.empty()) load(std::move(unknown));
-    if (has_keyed_job) sort_by_time(&commands, &pending);
-    if (!commands.empty()) propose(std::move(commands), std::move(pending));
+    if (!batch.commands.empty()) propose(std::move(batch));
+    keys_.begin_rounds();
   }
-}
-
-// Of jobs that share a concurrency key, the first launch takes it. The commands of each job stay
-// together, and the last of them has the time.
-void Launcher::sort_by_time(std::vector<raft::Command>* commands, std::vector<Pending>* pending) {
-  DK_ASSERT(commands->size() == pending->size());
-  boost::unordered_flat_map<std::uint64_t, Instant> times;
-  for (const Pending& entry : *pending) times[entry.uid] = entry.time;
-  std::vector<std::pair<raft::Command, Pending>> sorted;
-  for (std::size_t i = 0; i < pending->size(); ++i)
-    sorted.emplace_back(std::move((*commands)[i]), std::move((*pending)[i]));
-  std::ranges::stable_sort(sorted, {}, [&times](const auto& one) { return times[one.second.uid]; });
-  for (std::size_t i = 0; i < sorted.size(); ++i)
-    std::tie((*commands)[i], (*pending)[i]) = std::move(sorted[i]);
 }
 
 // Jobs come due in cycles, so evicting the oldest would always evict the next one. A full cache
@@ -299,59 +301,75 @@ void Launcher::look_for_room() {
   next_review_ = now + std::max({kReviewPause, by_count, by_cost});
 }
 
-void Launcher::add_commands(const state::JobSummary& summary, const Planned& planned,
-                            std::vector<raft::Command>* commands, std::vector<Pending>* pending) {
-  const Instant now = services_.clock.wall();
-  if (summary.next.is_zero() || summary.next > now) {
-    arm(summary.uid);
-    return;
-  }
-  const auto wait = add_due_times(summary, planned, now, commands, pending);
-  if (!wait) return;
-  if (wait->needs_facts) return load({summary.uid});
-  if (wait->full_node) return hold_back(summary.uid, *wait->full_node, wait->targets);
-  put_off(summary.uid, wait->until);
-  // Otherwise the first job to see a returning node would take the key, whatever its time.
-  if (wait->awaits_node && !planned.job->concurrency_key.empty())
-    timetable_.wake_on_node_change(summary.uid);
+DuePlan Launcher::plan(const state::JobSummary& summary, const Planned& planned,
+                       Instant now) const {
+  using enum DuePlan::Kind;
+  DK_ASSERT(is_due(summary, now));
+  if (const auto next = corrected_next(summary, planned)) return {Correction, {}, *next};
+  const DecidedTimes decided{decided_.until, decided_until(summary.uid)};
+  if (const auto barred = barred_times(planned.schedule, summary.next, decided, pauses_, now))
+    return {BarredTimes, {*barred}, barred->next};
+  if (pauses_.has_pause()) return {AwaitsResume};
+  auto steps = steps_of(summary, planned, now);
+  if (!steps) return {AwaitsNode};
+  DK_ASSERT(!steps->empty());
+  const Instant time = steps->back().is_launch ? steps->back().first : steps->back().next;
+  if (steps->size() < 2 || !steps->back().is_launch || !CatchUp::applies_to(*planned.job))
+    return {Steps, std::move(*steps), time};
+  // A catch-up can wait for a run that never ends, so the times that it has missed must not wait
+  // too. It may also be planned again and again, and a long miss is costly to count.
+  const bool is_blocked = is_catch_up_blocked(services_, summary, planned, time);
+  if (is_blocked || std::ranges::max(*steps, {}, &Step::count).count > kRecountLimit)
+    steps->pop_back();
+  return {Steps, std::move(*steps), is_blocked ? Instant() : time};
 }
 
-// Either adds commands, whose outcome has the job planned again, or returns what it waits for.
-std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& summary,
-                                                      const Planned& planned, Instant now,
-                                                      std::vector<raft::Command>* commands,
-                                                      std::vector<Pending>* pending) {
-  if (const auto next = corrected_next(summary, planned)) {
-    commands->push_back(set_next_command(summary.uid, summary.schedule_revision, *next, now));
-    pending->push_back(Pending{summary.uid});
-    return std::nullopt;
+// Either adds commands, whose outcome has the job planned again, or has the job wait.
+std::optional<DueWait> Launcher::add_or_wait(const state::JobSummary& summary,
+                                             const Planned& planned, const DuePlan& plan,
+                                             bool is_behind, Instant now, LaunchBatch* batch) {
+  auto wait = add_plan(summary, planned, plan, is_behind, now, batch);
+  if (!wait) return wait;
+  if (wait->needs_facts) {
+    DK_ASSERT(planned.job->concurrency_key.empty());
+    load({summary.uid});
+  } else if (wait->full_node) {
+    hold_back(summary.uid, *wait->full_node, wait->targets);
+  } else {
+    put_off(summary.uid, wait->until);
   }
-  const DecidedTimes decided{decided_.until, decided_until(summary.uid)};
-  if (const auto barred = barred_times(planned.schedule, summary.next, decided, pauses_, now)) {
-    commands->push_back(miss_command(summary, *barred, now));
-    pending->push_back(Pending{summary.uid});
-    // The next time goes into the same proposal, or another job could take the key first.
-    const bool is_due = !barred->next.is_zero() && barred->next <= now && !pauses_.has_pause();
-    if (is_due && !planned.job->concurrency_key.empty()) {
-      state::JobSummary rest = summary;
-      rest.next = barred->next;
-      add_due_times(rest, planned, now, commands, pending);
-    }
-    return std::nullopt;
+  return wait;
+}
+
+std::optional<DueWait> Launcher::add_plan(const state::JobSummary& summary, const Planned& planned,
+                                          const DuePlan& plan, bool is_behind, Instant now,
+                                          LaunchBatch* batch) {
+  switch (plan.kind) {
+    case DuePlan::Kind::Steps:
+      return add_steps(summary, planned, plan.steps, is_behind, now, batch);
+    case DuePlan::Kind::AwaitsNode:
+      if (summary.node_window_s > 0 && !summary.is_held)
+        services_.node_waits->note(summary.uid, services_.clock.steady());
+      catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
+      return DueWait{now + kNodePollInterval};
+    case DuePlan::Kind::AwaitsResume:
+      held_.erase(summary.uid);
+      return DueWait{};  // Resuming schedules every job again.
+    case DuePlan::Kind::Correction:
+      batch->commands.push_back(
+          set_next_command(summary.uid, summary.schedule_revision, plan.time, now));
+      break;
+    case DuePlan::Kind::BarredTimes:
+      batch->commands.push_back(miss_command(summary, plan.steps.front(), now));
+      break;
   }
-  auto plan = steps_of(summary, planned, now);
-  if (!plan) {
-    if (summary.node_window_s > 0 && !summary.is_held)
-      services_.node_waits->note(summary.uid, services_.clock.steady());
-    catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
-    return Wait{.until = now + kNodePollInterval, .awaits_node = true};
-  }
-  std::vector<Step>& steps = *plan;
-  if (steps.empty()) {
-    held_.erase(summary.uid);
-    return Wait{};  // Resuming schedules every job again.
-  }
-  if (records_miss_first(summary, planned, steps)) steps.pop_back();
+  batch->entries.push_back(Pending{summary.uid});
+  return std::nullopt;
+}
+
+std::optional<DueWait> Launcher::add_steps(const state::JobSummary& summary, const Planned& planned,
+                                           const std::vector<Step>& steps, bool is_behind,
+                                           Instant now, LaunchBatch* batch) {
   const Step& last = steps.back();
   if (last.is_launch && state::find_pause(pauses_, last.first) != nullptr)
     catch_up_.add_backlog(*planned.job, last.first);
@@ -360,7 +378,12 @@ std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& s
   const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
                                               last.first.unix_nanos() < summary.hold_end_ns);
   if (!is_skipped && (limit || is_deferred)) {
-    if (auto wait = wait_for_conflicts(summary, planned, last.first, limit, now)) return wait;
+    if (auto wait = wait_for_conflicts(services_, summary, planned, last.first, limit, now))
+      return wait;
+  }
+  if (!is_skipped && limit && has_rival_with_turn(planned)) {
+    if (const auto until = catch_up_.leave_key(summary.uid, timetable_.awake_since(), now))
+      return DueWait{*until};
   }
   Admission::Targets targets;
   using Time = needs::RunTraits::Time;
@@ -368,15 +391,18 @@ std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& s
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags, needs);
   const bool is_paced = !summary.has_pool && !is_skipped;  // A pool sets its own pace.
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)); node && is_paced)
-    return Wait{.full_node = node, .targets = targets.size()};
+    return DueWait{.full_node = node, .targets = targets.size()};
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < timetable_.awake_since();
   if (was_missed && targets.empty() && may_nodes_return(now - timetable_.awake_since()))
-    return Wait{.until = now + kReviewPause, .awaits_node = true};
+    return DueWait{now + kReviewPause};
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
-    return Wait{now + kRetryPause};
+    return DueWait{.until = now + kRetryPause, .is_leaders_delay = true};
   if (was_missed && last.late && is_paced && !replays_.take(summary.uid))
-    return Wait{last.next > now ? last.next : Instant()};
+    return DueWait{.until = last.next > now ? last.next : Instant(), .is_leaders_delay = true};
+  // This comes last, so that the job has its place in the lines above meanwhile.
+  if (is_behind && last.is_launch && !is_skipped)
+    return DueWait{.until = now + kNodePollInterval, .is_leaders_delay = true};
   const bool is_excused = is_skipped || (!excused_.empty() && excused_.contains(summary.uid));
   for (const Step& step : steps) {
     Pending entry{summary.uid, step.is_launch, step.late};
@@ -387,63 +413,19 @@ std::optional<Launcher::Wait> Launcher::add_due_times(const state::JobSummary& s
       command.set_was_paused(step.late && state::find_pause(pauses_, step.first) != nullptr);
       command.set_waits_for_conflicts(limit.has_value());
       add_nodes(services_.nodes, services_.random, *planned.job, needs, targets, &command);
-      commands->push_back(state::make_command(state::Kind::Launch, command));
+      batch->commands.push_back(state::make_command(state::Kind::Launch, command));
       admission_.reserve(targets);
       entry.targets = targets;
-      entry.concurrency_key = planned.job->concurrency_key;
       entry.time = step.first;
       entry.proposed_at = now;
       entry.excuses_next = (is_excused || was_missed) && !step.next.is_zero() && step.next <= now;
     } else {
-      commands->push_back(miss_command(summary, step, now));
+      batch->commands.push_back(miss_command(summary, step, now));
       entry.skipped_times = step.count;
     }
-    pending->push_back(std::move(entry));
+    batch->entries.push_back(std::move(entry));
   }
   return std::nullopt;
-}
-
-// A catch-up can wait for a run that never ends, so the times that it has missed must not wait too.
-bool Launcher::records_miss_first(const state::JobSummary& summary, const Planned& planned,
-                                  const std::vector<Step>& steps) const {
-  const model::Job& job = *planned.job;
-  if (steps.size() < 2 || !steps.back().is_launch || !CatchUp::applies_to(job)) return false;
-  if (awaits_own_run(summary, job)) return true;
-  const bool is_known = planned.facts != nullptr;
-  if (is_known && is_blocked(job, *planned.facts, steps.back().first, true)) return true;
-  // One that can take its key now must not leave it to a newer time of another job.
-  if (is_known && !job.concurrency_key.empty()) return false;
-  // It may be planned again and again, and a long miss is costly to count.
-  return std::ranges::max(steps, {}, &Step::count).count > kRecountLimit;
-}
-
-std::optional<Launcher::Wait> Launcher::wait_for_conflicts(const state::JobSummary& summary,
-                                                           const Planned& planned, Instant time,
-                                                           std::optional<Instant> catch_up_limit,
-                                                           Instant now) const {
-  const model::Job& job = *planned.job;
-  if (catch_up_limit && awaits_own_run(summary, job)) {
-    // The end of the run changes the job, and so ends the wait earlier.
-    const Duration window = missed_runs_with_wait(job.missed(), job.node_wait()).window;
-    const Instant missed_at =
-        std::max(time + std::max(window, planned.schedule.grace()), now) + kReviewPause;
-    return Wait{catch_up_limit->is_zero() ? missed_at : std::min(*catch_up_limit, missed_at)};
-  }
-  if (planned.facts == nullptr) return Wait{.needs_facts = true};
-  if (is_blocked(job, *planned.facts, time, catch_up_limit.has_value()))
-    return Wait{now + kNodePollInterval};
-  return std::nullopt;
-}
-
-bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
-                          bool is_catching_up) const {
-  state::StartRequest request{state::RunKind::Scheduled, time, services_.clock.wall()};
-  request.is_catching_up = is_catching_up;
-  if (!facts.rivals.taken.nodes.empty()) {
-    auto matching = other_nodes(services_.nodes, services_.random, job, needs::of_run(job));
-    request.node_holder = state::avoid_taken_nodes(facts.rivals.taken, {}, &matching);
-  }
-  return state::may_start(facts, request).action == state::Verdict::Action::Wait;
 }
 
 Instant Launcher::decided_until(std::uint64_t uid) const {
@@ -451,10 +433,9 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
   return own == decided_.jobs.end() ? decided_.until : std::max(decided_.until, own->second);
 }
 
-// Empty while the scheduler is paused. Nullopt while the job waits for a node.
+// Nullopt while the job waits for a node.
 std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
                                                     const Planned& planned, Instant now) const {
-  if (pauses_.has_pause()) return std::vector<Step>();
   using enum scheduler::MissReason;
   if (planned.is_estimate)
     return std::vector{missed_until(planned.schedule, summary.next, now, UnknownTimeZone)};
@@ -479,17 +460,20 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   return attribute_to_pauses(std::move(*steps), job, planned.schedule, pauses_, now);
 }
 
-void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
+void Launcher::propose(LaunchBatch batch, std::function<void(bool is_committed)> then) {
+  DK_ASSERT(batch.commands.size() == batch.entries.size());
   ++proposals_;
   if (open_proposals_++ == 0) awaiting_outcome_since_ = services_.clock.steady();
-  term_.propose(std::move(commands), [this, pending = std::move(pending)](
-                                         const Result<std::vector<raft::Outcome>>& outcomes) {
+  auto on_answer = [this, pending = std::move(batch.entries),
+                    then = std::move(then)](const Result<std::vector<raft::Outcome>>& outcomes) {
     for (const Pending& p : pending) admission_.unreserve(p.targets);
     DK_ASSERT(open_proposals_ > 0);
     --open_proposals_;
     awaiting_outcome_since_ = services_.clock.steady();
     on_outcome(pending, outcomes);
-  });
+    if (then) then(outcomes.has_value());
+  };
+  term_.propose(std::move(batch.commands), std::move(on_answer));
 }
 
 void Launcher::on_outcome(const std::vector<Pending>& pending,
@@ -501,7 +485,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
     if (uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
-    for (const Pending& p : pending) uncommitted_.add({p.uid, p.concurrency_key, p.time});
+    for (const Pending& p : pending) uncommitted_.add(p.uid);
     return;
   }
   if (std::exchange(failure_logged_, false))
@@ -525,7 +509,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
     }
   }
   retry_alarm_.cancel();
-  for (const std::uint64_t uid : uncommitted_.take_all()) arm(uid);
+  while (!uncommitted_.empty()) arm(uncommitted_.take_next());
   expect_turns(Duration(0));
 }
 
@@ -539,8 +523,8 @@ void Launcher::watch_overload(const Pending& committed, Instant now) {
 // its job is overdue, and a disk may be full for hours.
 void Launcher::try_again() {
   const std::uint64_t before = proposals_;
-  while (!uncommitted_.empty() && proposals_ == before && loading_.empty())
-    launch_together(uncommitted_.take_next());
+  while (!uncommitted_.empty() && proposals_ == before && loading_.empty() && !keys_.is_reading())
+    launch({uncommitted_.take_next()});
   if (!uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
 }
 

@@ -2,14 +2,15 @@
 //
 // The Timetable says which jobs are due, and they wait in the DueQueue. In its turn, a job is read,
 // planned (scheduler/plan.h) and proposed together with others, or held back until its nodes have
-// room (admission.h). Nothing is dispatched here: a committed launch comes back as an AttemptOpened
-// Change. Main loop's thread.
+// room (admission.h). Jobs with a concurrency key go through the KeyPlanner. Nothing is dispatched
+// here: a committed launch comes back as an AttemptOpened Change. Main loop's thread.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,7 +19,9 @@
 #include "core/runner/admission.h"
 #include "core/runner/catch_up.h"
 #include "core/runner/due/backlog_watch.h"
+#include "core/runner/due/due_plan.h"
 #include "core/runner/due/due_queue.h"
+#include "core/runner/due/key_planner.h"
 #include "core/runner/due/overload_watch.h"
 #include "core/runner/due/read_ahead.h"
 #include "core/runner/due/timetable.h"
@@ -93,31 +96,13 @@ class Launcher {
   std::optional<Overload> overload() const { return overload_.find(); }
   // The next due instant; now when what is due is being launched; nullopt when nothing will be due.
   std::optional<Instant> next_due();
+  KeyPlanner& keys() { return keys_; }
 
  private:
   using Loaded = std::vector<Planned>;
-  struct Pending {
-    std::uint64_t uid = 0;
-    bool is_launch = false;
-    bool late = false;
-    Admission::Targets targets{};
-    Instant time{};
-    Instant proposed_at{};
-    // Zero unless only the leader can have delayed the command: its latest scheduled time.
-    Instant due{};
-    std::uint32_t skipped_times = 0;
-    bool excuses_next = false;  // The job is catching up, and its next time is already due.
-    std::string concurrency_key{};
-  };
-  // What a due job waits for before it is planned again.
-  struct Wait {
-    Instant until{};  // See put_off(). Unused with `needs_facts` or `full_node`.
-    bool awaits_node = false;
-    bool needs_facts = false;
-    std::optional<std::string> full_node{};
-    std::size_t targets = 0;  // Of the launch that `full_node` has no room for.
-  };
+  using Pending = LaunchBatch::Entry;
 
+  KeyPlanner::Callbacks make_key_callbacks();
   DueQueue::LaneId lane_of(const state::JobSummary& job) const;
   void on_soon(const std::vector<scheduler::Due>& jobs);
   void on_due(const std::vector<std::uint64_t>& uids);
@@ -126,28 +111,24 @@ class Launcher {
   void watch_backlog();
   bool is_worth_caching(const state::JobSummary& job, const Planned& planned) const;
   void put_off(std::uint64_t uid, Instant until);
-  void launch_together(const std::vector<std::uint64_t>& uids);
   void launch(const std::vector<std::uint64_t>& uids);
-  static void sort_by_time(std::vector<raft::Command>* commands, std::vector<Pending>* pending);
   void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
   void look_for_room();
   void arm(std::uint64_t uid);
-  void add_commands(const state::JobSummary& summary, const Planned& planned,
-                    std::vector<raft::Command>* commands, std::vector<Pending>* pending);
-  std::optional<Wait> add_due_times(const state::JobSummary& summary, const Planned& planned,
-                                    Instant now, std::vector<raft::Command>* commands,
-                                    std::vector<Pending>* pending);
+  DuePlan plan(const state::JobSummary& summary, const Planned& planned, Instant now) const;
+  std::optional<DueWait> add_or_wait(const state::JobSummary& summary, const Planned& planned,
+                                     const DuePlan& plan, bool is_behind, Instant now,
+                                     LaunchBatch* batch);
+  std::optional<DueWait> add_plan(const state::JobSummary& summary, const Planned& planned,
+                                  const DuePlan& plan, bool is_behind, Instant now,
+                                  LaunchBatch* batch);
+  std::optional<DueWait> add_steps(const state::JobSummary& summary, const Planned& planned,
+                                   const std::vector<scheduler::Step>& steps, bool is_behind,
+                                   Instant now, LaunchBatch* batch);
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
-  bool records_miss_first(const state::JobSummary& summary, const Planned& planned,
-                          const std::vector<scheduler::Step>& steps) const;
-  std::optional<Wait> wait_for_conflicts(const state::JobSummary& summary, const Planned& planned,
-                                         Instant time, std::optional<Instant> catch_up_limit,
-                                         Instant now) const;
-  bool is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
-                  bool is_catching_up) const;
-  void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
+  void propose(LaunchBatch batch, std::function<void(bool is_committed)> then = nullptr);
   void on_outcome(const std::vector<Pending>& pending,
                   const Result<std::vector<raft::Outcome>>& outcomes);
   void watch_overload(const Pending& committed, Instant now);
@@ -175,6 +156,7 @@ class Launcher {
   std::uint64_t tickets_ = 0;
   PlannedJobs cache_;
   ReadAhead read_ahead_{services_, term_, cache_};
+  KeyPlanner keys_{services_, term_, make_key_callbacks()};
   bool is_overloaded_ = false;  // And room_alarm_ runs.
   Duration next_review_{0};
   UncommittedJobs uncommitted_;  // Taken from due_; retry_alarm_ runs.

@@ -82,8 +82,11 @@ class RestoredKeyTest : public testing::Test {
     }
     ASSERT_TRUE(state::load_index(leader_.bench.store.reader(), &leader_.index));
     launcher_.start({at(kStart - 10)});
+    read();
+  }
+  void read() {
     leader_.loop.run();
-    leader_.work();
+    while (!leader_.workers.tasks.empty()) leader_.work();
   }
 
   Leader leader_;
@@ -93,6 +96,14 @@ class RestoredKeyTest : public testing::Test {
 
 TEST_F(RestoredKeyTest, the_older_time_takes_the_key) {
   start();
+  ASSERT_EQ(leader_.proposals.size(), 1U);
+  const Proposal miss = std::move(leader_.proposals.front());
+  leader_.proposals.pop_front();
+  const auto outcomes = leader_.bench.try_apply(miss.commands);
+  for (const auto& change : leader_.bench.changes_of<state::JobChanged>())
+    leader_.index.apply(change);
+  miss.callback(outcomes);
+  read();
   leader_.commit();
   const auto rows = leader_.bench.ledger("a");
   ASSERT_EQ(rows.size(), 2U);

@@ -46,6 +46,18 @@ std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& r
   return std::make_shared<const state::StartFacts>(read().value_or(state::StartFacts()));
 }
 
+Result<void> add_late_runs(const store::Reader& reader, const store::KeyedJobs& members,
+                           KeyJobs* jobs) {
+  const auto add = [jobs](std::string_view, const store::OpenGroup& run) {
+    if (run.kind() == store::OpenGroup::LATE)
+      jobs->late_runs.emplace_back(run.uid(), model::get_time(run.scheduled_at()));
+    return true;
+  };
+  for (const std::uint64_t uid : members.uids())
+    DK_TRY(state::scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(uid), add));
+  return {};
+}
+
 Result<Instant> read_decided_until(const store::Reader& reader, const state::JobSummary& job) {
   if (job.next > job.last_instant) return Instant();
   DK_ASSIGN(const auto row,
@@ -132,31 +144,39 @@ std::vector<Planned> PlanReader::read_with_facts(const std::vector<state::JobSum
                                                  const std::set<std::uint64_t>& deferred) const {
   std::vector<Planned> loaded = read(jobs);
   for (Planned& planned : loaded) {
+    if (!planned.job->concurrency_key.empty()) continue;  // read_key() follows.
     if (CatchUp::applies_to(*planned.job) || deferred.contains(planned.job->uid))
       planned.facts = read_rival_facts(reader_, planned.job->uid);
   }
   return loaded;
 }
 
-void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIndex& index,
-                      const boost::unordered_flat_set<std::uint64_t>& deferred, Instant overdue,
-                      PlannedJobs* cache) {
-  const auto has_key = [cache](std::uint64_t uid) {
-    const auto planned = cache->find(uid);
-    return planned != cache->end() && !planned->second.job->concurrency_key.empty();
-  };
-  const auto would_fall_behind = [&](std::uint64_t uid) {
-    const auto planned = cache->find(uid);
-    const bool needs_read =
-        planned == cache->end() ||
-        (has_key(uid) && (CatchUp::applies_to(*planned->second.job) || deferred.contains(uid)));
+Result<KeyJobs> PlanReader::read_key(const std::string& key, const state::JobIndex& index) const {
+  DK_ASSIGN(const auto members, state::read_keyed_jobs(reader_, key));
+  KeyJobs jobs;
+  std::vector<state::JobSummary> due;
+  for (const std::uint64_t uid : members.uids()) {
     state::JobSummary job;
-    return needs_read && index.find(uid, &job) && job.next <= overdue;
-  };
-  if (std::ranges::none_of(uids, has_key) || std::ranges::none_of(uids, would_fall_behind)) return;
-  for (const std::uint64_t uid : uids) {
-    if (has_key(uid)) cache->erase(uid);
+    if (index.find(uid, &job) && is_due(job, now_)) {
+      due.push_back(std::move(job));
+    } else {
+      jobs.not_due.push_back(uid);
+    }
   }
+  jobs.due = read(due);
+  // The facts of one job cost a read of all, and only a catch-up or a turn makes a launch wait.
+  bool has_turn = false;
+  for (int i = 0; i < members.uids_size() && !has_turn; ++i) {
+    DK_ASSIGN(const auto turns, state::read_turns(reader_, members.uids(i)));
+    has_turn = !turns.empty();
+  }
+  if (has_turn) DK_TRY(add_late_runs(reader_, members, &jobs));
+  const auto no_conflicts = std::make_shared<const state::StartFacts>();
+  for (Planned& planned : jobs.due) {
+    const bool may_wait = has_turn || CatchUp::applies_to(*planned.job);
+    planned.facts = may_wait ? read_rival_facts(reader_, planned.job->uid) : no_conflicts;
+  }
+  return jobs;
 }
 
 std::optional<Instant> corrected_next(const state::JobSummary& summary, const Planned& planned) {

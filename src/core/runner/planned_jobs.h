@@ -2,11 +2,12 @@
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "core/needs/needs.h"
@@ -25,8 +26,8 @@ struct Planned {
   needs::Needs needs;  // Of a run that is on time.
   // This host lacks the job's time zone, so its times can only be recorded as missed.
   bool is_estimate = false;
-  // Only for a job that CatchUp applies to or whose launch was deferred, and only until the
-  // launcher has planned it once.
+  // Only for a job that CatchUp applies to, whose launch was deferred or that was read with its
+  // key, and only until the launcher has planned it once.
   std::shared_ptr<const state::StartFacts> facts{};
   Instant decided_until{};  // As in the job's state.
   // The edit whose shorter jitter has moved the job's next time far into the past; zero: none.
@@ -35,12 +36,17 @@ struct Planned {
 
 using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By uid.
 
-// Only jobs that are proposed together can take a concurrency key in the order of their times. So
-// if one of `uids` was due by `overdue` and has to be read first, those with a key are read with
-// it.
-void evict_keyed_jobs(const std::vector<std::uint64_t>& uids, const state::JobIndex& index,
-                      const boost::unordered_flat_set<std::uint64_t>& deferred, Instant overdue,
-                      PlannedJobs* cache);
+// The jobs that share a concurrency key.
+struct KeyJobs {
+  std::vector<Planned> due;  // With facts.
+  std::vector<std::uint64_t> not_due;
+  // The job and the time of each late run in progress. Empty unless a queued run has its turn.
+  std::vector<std::pair<std::uint64_t, Instant>> late_runs;
+};
+
+inline bool is_due(const state::JobSummary& job, Instant now) {
+  return !job.next.is_zero() && job.next <= now;
+}
 
 // For worker threads.
 class PlanReader {
@@ -57,6 +63,7 @@ class PlanReader {
   // For jobs that are due: the facts are outdated soon.
   std::vector<Planned> read_with_facts(const std::vector<state::JobSummary>& jobs,
                                        const std::set<std::uint64_t>& deferred) const;
+  Result<KeyJobs> read_key(const std::string& key, const state::JobIndex& index) const;
 
  private:
   Result<std::shared_ptr<const model::Job>> find_job(const state::JobSummary& summary) const;

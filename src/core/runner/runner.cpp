@@ -46,9 +46,10 @@ raft::Command tell_too_long(const TimeLimits::Key& run, Duration, Instant) {
 
 }  // namespace
 
-Runner::Runner(Services services, GroupIds& groups)
+Runner::Runner(Services services, GroupIds& groups, KeyPlanner* keys)
     : services_(std::move(services)),
       groups_(groups),
+      keys_(keys),
       allowed_times_(services_, term_, &model::Job::max_run_time, cancel),
       expected_times_(services_, term_, &model::Job::too_long_after, tell_too_long) {}
 
@@ -56,7 +57,8 @@ void Runner::start() {
   DK_ASSERT(!term_.is_active());
   term_.begin();
   slots_ = std::make_unique<SlotQueue>(services_, [this] { return awaits_reports(); });
-  triggers_ = std::make_unique<Triggers>(services_, groups_, [this] { return awaits_reports(); });
+  triggers_ =
+      std::make_unique<Triggers>(services_, groups_, keys_, [this] { return awaits_reports(); });
   needs_ = std::make_unique<NeedsWatch>(services_, [this] { return awaits_reports(); });
 }
 

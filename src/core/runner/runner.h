@@ -29,7 +29,8 @@ class Runner {
   static constexpr Duration kAgain = seconds(1);  // Pause after a proposal that did not go through.
   static constexpr std::size_t kPageRuns = 512;   // Taken over at a time.
 
-  Runner(Services services, GroupIds& groups);
+  // Without `keys`, nothing launches scheduled times, so no turn has to wait for one.
+  Runner(Services services, GroupIds& groups, KeyPlanner* keys = nullptr);
 
   // From now on Changes are acted on; those of before are told by take_over().
   void start();
@@ -98,6 +99,7 @@ class Runner {
 
   Services services_;
   GroupIds& groups_;
+  KeyPlanner* const keys_;
   Term term_{services_};
   OnTakenOver on_taken_over_;         // Null unless a takeover is in progress.
   std::unique_ptr<SlotQueue> slots_;  // These three are null unless it is running.

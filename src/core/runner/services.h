@@ -45,8 +45,6 @@ class Nodes {
   virtual std::vector<state::RunTarget> select(const model::Job& job,
                                                const std::optional<model::StringMap>& tags,
                                                const needs::Needs& needs) = 0;
-  // Changes whenever select() may find other nodes than before.
-  virtual std::uint64_t revision() const { return 0; }
   virtual bool is_alive(const std::string& node) const = 0;
   // select() leaves out drained nodes. Those of a standby region count as drained.
   virtual bool is_drained(const std::string& /*node*/) const { return false; }

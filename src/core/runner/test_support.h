@@ -55,7 +55,6 @@ class RecordingNodes final : public Nodes {
     if (!is_alive(node) || is_drained(node)) return {};
     return {{node, journal}};
   }
-  std::uint64_t revision() const override { return dead.size() + drained.size(); }
   std::uint64_t journal_of(const std::string&) const override { return journal; }
   std::uint32_t limit_of(const std::string&) const override { return limit; }
   bool is_alive(const std::string& node) const override { return dead.count(node) == 0; }
@@ -100,7 +99,9 @@ class Leader {
                     },
                     TimeZone::utc(),
                     random_,
-                    Counters{counter, counter, counter}};
+                    Counters{counter, counter, counter},
+                    nullptr,
+                    [this] { return is_outage_unrecorded; }};
   }
   // One task of the workers, and what follows on the loop.
   void work() {
@@ -133,6 +134,7 @@ class Leader {
   Bench bench;
   state::JobIndex index;
   std::deque<Proposal> proposals;
+  bool is_outage_unrecorded = false;
 
  private:
   SeededRandom random_{1};

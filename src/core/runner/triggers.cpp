@@ -58,9 +58,11 @@ struct Triggers::Round {
   }
 };
 
-Triggers::Triggers(const Services& services, GroupIds& groups, std::function<bool()> awaits_reports)
+Triggers::Triggers(const Services& services, GroupIds& groups, KeyPlanner* keys,
+                   std::function<bool()> awaits_reports)
     : services_(services),
       groups_(groups),
+      keys_(keys),
       awaits_reports_(std::move(awaits_reports)),
       elected_at_(services.clock.wall()),
       leading_since_(services.clock.steady()),
@@ -193,7 +195,33 @@ void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigge
   if (is_backfill && trigger.verdict.starts() && !lock.empty() &&
       !round->backfilled_locks.insert(lock).second)
     return defer({trigger.follow_up, false, lock});
+  const bool is_turn = trigger.follow_up.group() < 0;
+  if (is_turn && keys_ != nullptr && !trigger.job->concurrency_key.empty())
+    return propose_turn(round, trigger);
   propose(round, trigger);
+}
+
+// Its ticket is the negated group, and stands for its time.
+void Triggers::propose_turn(const std::shared_ptr<Round>& round, const Pending& trigger) {
+  DK_ASSERT(trigger.job.has_value() && trigger.follow_up.group() < 0);
+  const model::Job& job = *trigger.job;
+  const bool cannot_queue = job.concurrency == "forbid" && job.concurrency_scope != "node";
+  const bool may_start = trigger.verdict.starts() ||
+                         (cannot_queue && trigger.verdict.reason == store::LedgerRow::CONCURRENCY);
+  const Instant time = may_start ? Instant::from_unix_nanos(-trigger.follow_up.group()) : Instant();
+  const auto on_turn = [this, round, trigger](bool is_next, Task done) {
+    if (is_next) {
+      Pending turn = trigger;
+      turn.on_outcome = std::move(done);
+      propose(round, turn);
+    } else {
+      defer({trigger.follow_up, false, lock_of(*trigger.job)});
+      done();
+    }
+    round->answer();
+  };
+  ++round->unanswered;
+  keys_->add_turn(job.concurrency_key, {job.uid, time, cannot_queue, term_.guard(on_turn)});
 }
 
 void Triggers::forget(const Pending& trigger) {
@@ -289,19 +317,21 @@ void Triggers::propose_ready() {
   for (; !ready_.empty() && proposed_weight_ < kProposedWeightLimit; ready_.pop_front()) {
     const Pending& trigger = ready_.front().second;
     proposed_weight_ += trigger.weight;
-    const auto on_outcome =
-        [this, round = ready_.front().first, follow_up = trigger.follow_up, weight = trigger.weight,
-         lock = trigger.job ? lock_of(*trigger.job) : ""](const auto& outcomes) {
-          proposed_weight_ -= weight;
-          // Unavailable: an obstacle or a drain was committed first.
-          if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
-            defer({follow_up, false, lock});
-          } else {
-            wake_rivals(lock);
-          }
-          round->answer();
-          propose_ready();
-        };
+    const auto on_outcome = [this, round = ready_.front().first, follow_up = trigger.follow_up,
+                             weight = trigger.weight,
+                             lock = trigger.job ? lock_of(*trigger.job) : "",
+                             then = trigger.on_outcome](const auto& outcomes) {
+      proposed_weight_ -= weight;
+      // Unavailable: an obstacle or a drain was committed first.
+      if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
+        defer({follow_up, false, lock});
+      } else {
+        wake_rivals(lock);
+      }
+      if (then) then();
+      round->answer();
+      propose_ready();
+    };
     term_.propose({command_for(trigger)}, on_outcome);
   }
   is_proposing_ = false;

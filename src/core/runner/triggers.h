@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/due/key_planner.h"
 #include "core/runner/due/step_lines.h"
 #include "core/runner/engine/term.h"
 #include "core/runner/services.h"
@@ -34,8 +35,10 @@ class Triggers {
   // The total weight of the commands that are proposed at a time, and so can share one entry.
   static constexpr std::size_t kProposedWeightLimit = 256;
 
-  // `awaits_reports`: whether a node may still report that it has run a trigger.
-  Triggers(const Services& services, GroupIds& groups, std::function<bool()> awaits_reports);
+  // `awaits_reports`: whether a node may still report that it has run a trigger. `keys` can be
+  // null.
+  Triggers(const Services& services, GroupIds& groups, KeyPlanner* keys,
+           std::function<bool()> awaits_reports);
 
   // Calls `done` when each of their jobs has been launched, skipped or deferred, unless this object
   // is destroyed first.
@@ -61,6 +64,7 @@ class Triggers {
     bool is_behind_earlier_run = false;
     bool is_read = false;
     bool is_gone = false;  // Its row no longer lists it, for example after a cancellation.
+    Task on_outcome{};     // Null unless its key's next round waits for it.
   };
   struct Deferred {
     store::FollowUp follow_up;
@@ -76,6 +80,7 @@ class Triggers {
   bool lacks_node(const Pending& trigger) const;
   bool expects_nodes(const Pending& trigger) const;
   bool waits_for_node(const Pending& trigger);
+  void propose_turn(const std::shared_ptr<Round>& round, const Pending& trigger);
   void propose(const std::shared_ptr<Round>& round, const Pending& trigger);
   void propose_ready();
   raft::Command command_for(const Pending& trigger);
@@ -87,6 +92,7 @@ class Triggers {
 
   const Services& services_;
   GroupIds& groups_;
+  KeyPlanner* const keys_;
   const std::function<bool()> awaits_reports_;
   std::list<Deferred> deferred_;                                  // Oldest first.
   std::map<std::string, std::size_t> locks_;                      // How many of them wait for each.

@@ -55,7 +55,6 @@ class ClusterNodes final : public runner::Nodes {
     }
     return targets;
   }
-  std::uint64_t revision() const override { return peers_.revision(); }
   bool is_alive(const std::string& node) const override { return peers_.is_alive(node); }
   bool is_drained(const std::string& node) const override {
     return peers_.is_drained(node) || peers_.is_standby(node);

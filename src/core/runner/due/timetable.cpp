@@ -1,7 +1,6 @@
 #include "core/runner/due/timetable.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "lib/base/assert.h"
@@ -23,7 +22,6 @@ Timetable::Timetable(const Services& services, OnDue on_due, Task on_clock_back,
                      OnSoon on_soon, Duration lead)
     : clock_(services.clock),
       index_(services.index),
-      nodes_(services.nodes),
       on_due_(std::move(on_due)),
       scheduler_(services.loop, services.clock,
                  {[this](const auto& entries) { on_entries(entries); }, std::move(on_clock_back),
@@ -57,22 +55,15 @@ void Timetable::restart() {
 void Timetable::stop() {
   scheduler_.stop();
   scheduler_.clear();
-  awaiting_nodes_.clear();
 }
 
 void Timetable::set(std::uint64_t uid, Instant next) {
-  awaiting_nodes_.erase(uid);
   if (is_running()) place(uid, next, clock_.wall());
 }
 
 void Timetable::postpone(std::uint64_t uid, Instant until) {
   postponed_at_ = std::max(postponed_at_, clock_.wall());
   scheduler_.set(uid, until);
-}
-
-void Timetable::wake_on_node_change(std::uint64_t uid) {
-  if (awaiting_nodes_.empty()) nodes_revision_ = nodes_.revision();
-  awaiting_nodes_.insert(uid);
 }
 
 void Timetable::place(std::uint64_t uid, Instant next, Instant now) {
@@ -96,24 +87,7 @@ void Timetable::on_entries(const std::vector<scheduler::Due>& entries) {
       if (index_.find(uid, &job)) place(uid, job.next, now);
     }
   }
-  if (!awaiting_nodes_.empty()) add_woken_jobs(&uids);
   on_due_(uids);
-}
-
-void Timetable::add_woken_jobs(std::vector<std::uint64_t>* uids) {
-  for (const std::uint64_t uid : *uids) awaiting_nodes_.erase(uid);
-  if (nodes_.revision() == nodes_revision_) return;
-  for (const std::uint64_t uid : std::exchange(awaiting_nodes_, {})) {
-    scheduler_.remove(uid);
-    uids->push_back(uid);
-  }
-  // Oldest first, because they may be launched in several batches.
-  std::vector<std::pair<Instant, std::uint64_t>> by_time;
-  state::JobSummary job;
-  for (const std::uint64_t uid : *uids)
-    by_time.emplace_back(index_.find(uid, &job) ? job.next : Instant(), uid);
-  std::ranges::sort(by_time);
-  std::ranges::copy(by_time | std::views::values, uids->begin());
 }
 
 }  // namespace dkron::runner

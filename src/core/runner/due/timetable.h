@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "core/runner/services.h"
@@ -39,8 +38,6 @@ class Timetable {
   void set(std::uint64_t uid, Instant next);
   // Reports the job at another time than its own. Zero: not until set() is called.
   void postpone(std::uint64_t uid, Instant until);
-  // For a postponed job: once the nodes have changed, it is reported with the next job that is due.
-  void wake_on_node_change(std::uint64_t uid);
 
   bool is_running() const { return scheduler_.is_running(); }
   Instant awake_since() const { return scheduler_.awake_since(); }
@@ -51,16 +48,12 @@ class Timetable {
  private:
   void place(std::uint64_t uid, Instant next, Instant now);
   void on_entries(const std::vector<scheduler::Due>& entries);
-  void add_woken_jobs(std::vector<std::uint64_t>* uids);
 
   const Clock& clock_;
   const state::JobIndex& index_;
-  const Nodes& nodes_;
   const OnDue on_due_;
   scheduler::Scheduler scheduler_;
   Instant postponed_at_;  // The latest, in case the clock has stepped back since.
-  std::set<std::uint64_t> awaiting_nodes_;
-  std::uint64_t nodes_revision_ = 0;  // Nodes::revision() when that set became non-empty.
 };
 
 }  // namespace dkron::runner

@@ -2,37 +2,32 @@
 // Main loop's thread.
 #pragma once
 
-#include <cstddef>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <deque>
-#include <string>
-#include <vector>
 
-#include "lib/base/time.h"
+#include "lib/base/assert.h"
 
 namespace dkron::runner {
 
 class UncommittedJobs {
  public:
-  struct Job {
-    std::uint64_t uid = 0;
-    std::string concurrency_key{};
-    Instant time{};  // Of its launch.
-  };
-
-  static constexpr std::ptrdiff_t kJobsPerRetry = 8;
-
-  bool empty() const { return jobs_.empty(); }
-  // A job with several commands is added once for each, in a row. The last one counts.
-  void add(Job job);
-  // The first job, or if it has a concurrency key, the jobs of that key with the oldest times.
-  std::vector<std::uint64_t> take_next();
-  std::vector<std::uint64_t> take_all() { return take_until(jobs_.end()); }
+  bool empty() const { return line_.empty(); }
+  // A job that is already in the line keeps its place.
+  void add(std::uint64_t uid) {
+    if (uids_.insert(uid).second) line_.push_back(uid);
+  }
+  std::uint64_t take_next() {
+    DK_ASSERT(!empty());
+    const std::uint64_t uid = line_.front();
+    line_.pop_front();
+    uids_.erase(uid);
+    return uid;
+  }
 
  private:
-  std::vector<std::uint64_t> take_until(const std::deque<Job>::iterator& end);
-
-  std::deque<Job> jobs_;
+  std::deque<std::uint64_t> line_;
+  boost::unordered_flat_set<std::uint64_t> uids_;
 };
 
 }  // namespace dkron::runner

@@ -84,7 +84,7 @@ class Engine {
   Term term_{services_};
   GroupIds groups_{services_.clock};
   Launcher launcher_;
-  Runner runner_{services_, groups_};
+  Runner runner_{services_, groups_, &launcher_.keys()};
   std::unique_ptr<Watches> watches_;  // Null unless the launcher runs.
   bool may_launch_ = true;
 };
