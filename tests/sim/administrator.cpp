@@ -35,7 +35,6 @@ void Administrator::create_calendars() {
 }
 
 void Administrator::create_pools() {
-  if (cluster_version() < 9) return;
   for (const std::string name : {"small", "paced"}) {
     if (must(state::find_pool(env_.reader, name))) continue;
     store::Pool pool;

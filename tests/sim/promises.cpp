@@ -6,7 +6,6 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/commands.h"
 #include "core/state/deadlines/deadline_rows.h"
-#include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/pools/pools.h"
 #include "core/state/start/waiting_times.h"
@@ -85,10 +84,6 @@ void Promises::check_slots(const state::Changes& changes) const {
     const model::Job& job = *attempt->job;
     const std::uint32_t limit = node_limit(attempt->node);
     if (job.pool.empty() && limit == 0) continue;
-    const bool raises_version = std::ranges::any_of(changes, [](const auto& other) {
-      return std::holds_alternative<state::ClusterVersionRaised>(other);
-    });
-    if (raises_version || must(state::read_cluster(reader_)).cluster_version() < 9) return;
     if (!usage) usage = must(state::read_slot_usage(reader_));
     const auto pool = must(state::find_pool(reader_, job.pool));
     if (attempt->pool != job.pool || (pool && usage->pools[job.pool].running > pool->max_running()))
@@ -220,9 +215,6 @@ void Promises::check_catch_up(const model::Job& job, const store::LaunchCommand&
       broken(job.uid, time, "a time that waited overtakes an older one");
   }
   if (answer.reason() != LedgerRow::CONCURRENCY) return;
-  // Below version 9, a conflicting run can be committed just before the launch.
-  const auto cluster = decode<store::ClusterState>(*must(reader_.get(store::keys::kCluster)));
-  if (launch.waits_for_conflicts() && state::cluster_version_of(cluster) < 9) return;
   broken(job.uid, time,
          "a time that waited " + format_duration(now - time) +
              " under the policy all is skipped for concurrency");

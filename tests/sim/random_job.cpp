@@ -136,8 +136,7 @@ constexpr Generator kGenerators[] = {
     {"on_parent", 3,
      [](Draw& d) {
        if (d.job.is_child()) d.job.on_parent = d.pick({"failure", "always"});
-       if (d.job.is_child() && d.job.parents_needed != "any" &&
-           d.context.cluster_version >= state::kPipelineGraphVersion && d.count(3) == 1)
+       if (d.job.is_child() && d.job.parents_needed != "any" && d.count(3) == 1)
          d.job.on_parent = "finally";
      }},
     {"max_active_runs", 5,

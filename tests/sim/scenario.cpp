@@ -15,7 +15,6 @@ void add_sites(Random& random, Layout layout, Scenario* s) {
   s->nodes += 1 + random.below(2);
   for (std::size_t i = 1; i <= s->servers; ++i)
     s->sites.servers.push_back("server" + std::to_string(i));
-  s->starts_at_version_1 = false;
 }
 
 }  // namespace
@@ -51,7 +50,6 @@ Scenario draw_scenario(Random& random, Layout layout) {
   s.drains = maybe();
   s.restores = maybe();
   s.absent_nodes = maybe();
-  s.starts_at_version_1 = random.below(6) == 0;
   s.shares_one_key = random.below(4) == 0;
   if (layout != Layout::OneSite) add_sites(random, layout, &s);
   return s;

@@ -36,7 +36,6 @@ struct Scenario {
   bool drains = false;
   bool restores = false;
   bool absent_nodes = false;
-  bool starts_at_version_1 = false;
   bool shares_one_key = false;  // Many jobs queue for the same concurrency key.
   Sites sites;
 

@@ -43,9 +43,7 @@ SimServer::SimServer(Environment environment)
   load_index();
   leader_ = std::make_unique<leader::Leader>(leader_services());
   leader_->add_duty({.stop = [this] { nodes_->stop(); }});
-  // Some leaders raise the cluster version, so that the apply rules of both versions are used.
   leader_->add_duty({[this] {
-    if (env_.may_keep_version && env_.random.below(3) != 0) return;
     store::SetClusterVersionCommand command;
     command.set_version(state::kMaxClusterVersion);
     // The jobs are too few for runner::DueIndexer, but all rules must keep the index right.

@@ -40,7 +40,6 @@ class SimServer final : public Headquarters {
     std::uint64_t snapshot_threshold_entries = 0;
     std::uint64_t trailing_entries = 0;
     std::function<SimRaft*(const std::string& name)> find_peer;
-    bool may_keep_version = false;
     Sites sites{};
   };
   explicit SimServer(Environment environment);

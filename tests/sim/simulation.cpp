@@ -76,7 +76,6 @@ void Simulation::start_server(Seat& seat) {
                                        SimServer* server = find_server(name);
                                        return server != nullptr ? &server->raft() : nullptr;
                                      },
-                                     scenario_.starts_at_version_1,
                                      scenario_.sites};
   seat.server = std::make_unique<SimServer>(std::move(environment));
 }

@@ -301,7 +301,7 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   const bool moved = is_new || w.job.schedule_revision != job->schedule_revision;
   w.moved_before_edit = w.moved_newest;
   const Instant newest = std::max(w.newest, job->last_instant);  // The edit can record misses.
-  if (moved && cluster_version() >= 11)
+  if (moved)
     w.moved_newest = move_with_jitter(w.job, *job, newest, w.moved_newest, edits.back().now);
   // The last one counts. If its time has been decided meanwhile, check_skip() judges the next.
   const Instant decided = std::max(job->last_instant, w.moved_newest);

@@ -66,7 +66,7 @@ TEST_P(CatchUpTest, times_that_a_stalled_leader_missed_run_one_after_another) {
 }
 
 TEST_P(CatchUpTest, jobs_that_share_a_key_wait_for_each_other) {
-  bench_.raise_version(9);
+  bench_.raise_version(state::kMaxClusterVersion);
   add_job("a", "till");
   add_job("b", "till");
   lack_node_until(31);
@@ -155,7 +155,7 @@ TEST_P(CatchUpTest, a_queued_run_that_waits_for_nothing_does_not_block_the_backl
 using DeferredLaunch = testing_support::LeaderFixture;
 
 TEST_F(DeferredLaunch, is_not_proposed_again_while_an_earlier_run_waits_for_a_node) {
-  bench_.raise_version(state::kStartRulesVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   store::SetJobCommand command;
   store::JobDefinition& job = *command.mutable_definition() = testing_support::job_named("a");
   job.set_schedule("@every 100s");

@@ -70,7 +70,7 @@ TEST_F(JobOptionsTest, stop_on_failure_waits_for_retries_and_ignores_a_cancellat
   EXPECT_TRUE(bench_.definition("a").disabled());
 }
 
-TEST_F(JobOptionsTest, a_run_canceled_while_it_waits_for_a_retry_is_no_failure_from_version_8) {
+TEST_F(JobOptionsTest, a_run_canceled_while_it_waits_for_a_retry_is_no_failure) {
   job_.set_disable_after_failures(5);
   job_.set_retries(1);
   store::RetryPauses& pauses = *job_.mutable_retry_pauses();
@@ -78,17 +78,13 @@ TEST_F(JobOptionsTest, a_run_canceled_while_it_waits_for_a_retry_is_no_failure_f
   pauses.set_max_delay_ns(pauses.delay_ns());
   pauses.set_factor_percent(100);
   start();
-  const auto cancel_retry_at_version = [this](std::uint64_t version) {
-    bench_.raise_version(version);
-    run_next(false);
-    store::CancelRunsCommand cancel;
-    cancel.set_uid(bench_.definition("a").uid());
-    cancel.set_by("ann");
-    EXPECT_EQ(bench_.apply(state::Kind::CancelRuns, cancel).code, ErrorCode::Ok);
-    return bench_.state("a").consecutive_failures();
-  };
-  EXPECT_EQ(cancel_retry_at_version(7), 1U) << "older servers count it, and all must agree";
-  EXPECT_EQ(cancel_retry_at_version(8), 1U);
+  bench_.raise_version(state::kMaxClusterVersion);
+  run_next(false);
+  store::CancelRunsCommand cancel;
+  cancel.set_uid(bench_.definition("a").uid());
+  cancel.set_by("ann");
+  ASSERT_EQ(bench_.apply(state::Kind::CancelRuns, cancel).code, ErrorCode::Ok);
+  EXPECT_EQ(bench_.state("a").consecutive_failures(), 0U);
 }
 
 TEST_F(JobOptionsTest, a_run_without_a_node_counts_as_a_failure) {
@@ -102,25 +98,21 @@ TEST_F(JobOptionsTest, a_run_without_a_node_counts_as_a_failure) {
   EXPECT_TRUE(summary.disabled);
 }
 
-TEST_F(JobOptionsTest, the_failure_limit_records_the_times_that_were_waiting_from_version_9) {
+TEST_F(JobOptionsTest, the_failure_limit_records_the_times_that_were_waiting) {
   job_.set_stop_on_failure(true);
   job_.set_wait_for_node_ns(Duration(seconds(25)).count());
   leader_.nodes.dead.insert("n1");
-  bench_.raise_version(8);
+  bench_.raise_version(state::kMaxClusterVersion);
   start();
   pass_until(100);
-  EXPECT_EQ(rows(), Texts{"10+1 no target"});
-  bench_.raise_version(9);
-  save(job_);
-  pass_until(200);
-  EXPECT_EQ(rows().back(), "120+1 edited");
-  EXPECT_EQ(model::get_time(bench_.ledger("a").front().last()), at(kStart + 135));
+  EXPECT_EQ(rows(), (Texts{"10+1 no target", "20+1 edited"}));
+  EXPECT_EQ(model::get_time(bench_.ledger("a").front().last()), at(kStart + 35));
 }
 
 TEST_F(JobOptionsTest, max_run_time_that_disables_a_job_records_the_times_due_since_the_launch) {
   job_.set_stop_on_failure(true);
   job_.set_retries(1);
-  bench_.raise_version(9);
+  bench_.raise_version(state::kMaxClusterVersion);
   save(job_);
   ASSERT_TRUE(bench_.launch("a", 10).launched());
   bench_.finish("a", 10, false);

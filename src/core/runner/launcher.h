@@ -82,7 +82,6 @@ class Launcher {
   // Due jobs wait while the scheduler is paused. A state older than the known one is ignored.
   void on_change(const state::SchedulerChanged& change);
   void on_change(const state::LaunchesReported& change);
-  void on_change(const state::ClusterVersionRaised& change) { backlog_.on_change(change); }
 
   // The due jobs that wait for capacity.
   struct Delay {

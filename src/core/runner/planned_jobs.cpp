@@ -8,7 +8,6 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/definitions/job_versions.h"
-#include "core/state/features.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -21,14 +20,8 @@ namespace {
 // No clock change is larger.
 constexpr Duration kLargestClockChange = hours(3);
 
-// An older leader would launch a run at the estimated time that a miss leaves behind.
-bool may_estimate(const store::Reader& reader) {
-  const auto cluster = state::read_cluster(reader);
-  return cluster && state::cluster_version_of(*cluster) >= 4;
-}
-
 // Only those about its rivals: the launch is proposed whatever else is in its way, and the rule
-// records that. It may as well respect the queue in a cluster whose rules do not yet.
+// records that.
 std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& reader,
                                                           std::uint64_t uid) {
   const auto read = [&]() -> Result<state::StartFacts> {
@@ -124,7 +117,7 @@ std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs
                  {{"job", (*job)->name}, {"error", schedule.error()}});
       model::Job with_next = **job;
       with_next.next = summary.next;
-      if (may_estimate(reader_)) schedule = model::parse_or_estimate_schedule(with_next, zone_);
+      schedule = model::parse_or_estimate_schedule(with_next, zone_);
     }
     if (!schedule) continue;
     const auto decided_until = read_decided_until(reader_, summary);

@@ -12,7 +12,7 @@ namespace {
 class DueInZone : public ::testing::Test {
  protected:
   void start(const std::string& zone) {
-    leader.bench.raise_version(4);
+    leader.bench.raise_version(state::kMaxClusterVersion);
     store::SetJobCommand command;
     *command.mutable_definition() = testing_support::job_named("a");
     command.mutable_definition()->set_schedule("0 0 9 * * *");

@@ -235,7 +235,6 @@ class InheritancePromise final : public PipelinePromise {
   static void check_default(const Transition& t, const std::string& name,
                             const store::OpenGroup& run) {
     const store::JobDefinition job = t.find_job(name)->definition;
-    if (must(state::read_cluster(t.reader)).cluster_version() < 11) return;
     // The replay of a step that does not declare an input has it only among its values.
     Values roots(t.after.run.inputs().env().begin(), t.after.run.inputs().env().end());
     roots.insert(t.after.run.inherited().begin(), t.after.run.inherited().end());

@@ -25,14 +25,12 @@ struct PipelineUser {
     leader.submit(state::make_write(kind, command), [](const auto&) {});
   }
 
-  // Version 9 has no requests.
-  void resume(const std::optional<state::ResumeRequest>& request) {
-    const auto plan =
-        must(state::plan_resume(reader, run, now, request.value_or(state::ResumeRequest())));
+  void resume(const state::ResumeRequest& request) {
+    const auto plan = must(state::plan_resume(reader, run, now, request));
     store::ResumePipelineCommand command;
     *command.mutable_root() = run.root();
     command.mutable_jobs()->Assign(plan.jobs.begin(), plan.jobs.end());
-    if (request) *command.mutable_request() = *request;
+    *command.mutable_request() = request;
     command.set_revision(run.revision());
     submit(state::Kind::ResumePipeline, command);
   }
@@ -101,8 +99,6 @@ void request_pipeline_change(Random& random, const store::Reader& reader, Instan
                            [](const auto& run) { return run.root().group(); });
   if (random.below(4) != 0 && runs.size() > 5) runs.resize(5);
   PipelineUser user{random, reader, now, leader, runs[random.below(runs.size())], may_backfill};
-  if (must(state::read_cluster(reader)).cluster_version() < state::kPipelineGraphVersion)
-    return random.below(4) == 0 ? user.backfill("") : user.resume(std::nullopt);
   const auto steps = must(state::list_steps(reader, user.run.root()));
   if (!steps.empty()) user.change(steps[random.below(steps.size())]);
 }

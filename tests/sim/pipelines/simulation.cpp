@@ -34,14 +34,15 @@ class BusyPipelines {
   }
 
   std::string run() {
-    lead_at(one_in(3) ? 9 : state::kMaxClusterVersion);
+    store::SetClusterVersionCommand version;
+    version.set_version(state::kMaxClusterVersion);
+    lead({state::make_command(state::Kind::SetClusterVersion, version)});
     administrator_.create_pools();
     for (std::size_t number = 0; number < scenario_.jobs; ++number) {
       pass(milliseconds(100));
       save_job(number);
     }
     for (int round = 0; round < 8; ++round) {
-      if (round == 2) lead_at(state::kMaxClusterVersion);
       work(any_duration(random_, seconds(1), seconds(30)));
       disturb();
     }
@@ -79,8 +80,7 @@ class BusyPipelines {
     job->schedule = pick({"*/3 * * * * *", "*/5 * * * * *"});
     if (!one_in(3)) job->missed_runs = {model::MissedPolicy::All, seconds(30)};
     if (one_in(2)) job->inputs = {{kUserValueName, model::DeclaredInput{false, "fast", {}}}};
-    if (version_ >= state::kPipelineGraphVersion && one_in(2))
-      job->max_active_runs = 1 + static_cast<std::uint32_t>(random_.below(3));
+    if (one_in(2)) job->max_active_runs = 1 + static_cast<std::uint32_t>(random_.below(3));
   }
 
   void make_step(std::size_t number, model::Job* job) {
@@ -95,8 +95,7 @@ class BusyPipelines {
     }
     if (one_in(3)) job->inputs = {{kUserValueName, model::DeclaredInput{false, "own", {}}}};
     job->on_parent = pick({"", "", "", "", "always", "failure"});
-    if (version_ >= state::kPipelineGraphVersion && job->parents_needed != "any" && one_in(5))
-      job->on_parent = "finally";
+    if (job->parents_needed != "any" && one_in(5)) job->on_parent = "finally";
   }
 
   void lead(const std::vector<raft::Command>& offline = {}) {
@@ -107,12 +106,6 @@ class BusyPipelines {
     world.before_entry = std::bind_front(&PipelineWatch::before_entry, &watch_);
     leader_ = std::make_unique<LoneLeader>(std::move(world), offline);
     pass(milliseconds(100));
-  }
-
-  void lead_at(std::uint64_t version) {
-    store::SetClusterVersionCommand command;
-    command.set_version(version_ = version);
-    lead({state::make_command(state::Kind::SetClusterVersion, command)});
   }
 
   void pass(Duration length) { time_.run_until(time_.now() + length); }
@@ -209,7 +202,6 @@ class BusyPipelines {
   std::unique_ptr<LoneLeader> leader_;
   Administrator administrator_{{time_, random_, clock_, scenario_, store_->reader(), fleet_.names(),
                                 [this] { return leader_ ? &leader_->control() : nullptr; }}};
-  std::uint64_t version_ = 0;
   Instant recovered_at_;
 };
 

@@ -1,9 +1,9 @@
 // Busy pipelines: the real leader, apply rules and agents, without Raft.
 //
 // Users resume, mark, cancel, replay and backfill runs, and edit and delete their steps. Meanwhile
-// the leader fails over, agents are lost, the scheduler is paused, snapshots are restored, the
-// cluster is recovered, and some clusters are upgraded from version 9. The simulation fails if a
-// promise of PipelineWatch or an invariant is broken, or if a pipeline run never ends.
+// the leader fails over, agents are lost, the scheduler is paused, snapshots are restored, and the
+// cluster is recovered. The simulation fails if a promise of PipelineWatch or an invariant is
+// broken, or if a pipeline run never ends.
 #pragma once
 
 #include <cstdint>

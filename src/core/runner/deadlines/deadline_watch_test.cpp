@@ -110,20 +110,6 @@ TEST_F(Deadlines, a_hold_above_a_needed_job_warns_early_until_it_is_released) {
   EXPECT_EQ(status("c"), "");
 }
 
-class DeadlinesAtVersion10 : public Deadlines {
- protected:
-  DeadlinesAtVersion10() : Deadlines(10) {}
-};
-
-TEST_F(DeadlinesAtVersion10, a_hold_warns_at_the_scheduled_time) {
-  chain();
-  hold("b");
-  pass_until(99);
-  EXPECT_THAT(reports(), IsEmpty());
-  pass_until(102);
-  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step b will not start, because it is on hold"));
-}
-
 TEST_F(Deadlines, warns_when_the_remaining_steps_no_longer_fit) {
   chain();
   run_chain(100);

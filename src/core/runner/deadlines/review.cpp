@@ -222,20 +222,12 @@ class DeadlineReviewer {
     last_ = view;
   }
 
-  Result<bool> has_alert_fields() const {
-    DK_ASSIGN(const auto cluster, state::read_cluster(forecaster_.reader()));
-    return state::cluster_version_of(cluster) >= state::kAlertsVersion;
-  }
-
   // An incident needs a record of it, because the job may already have finished, or a later time.
-  Result<void> report_miss(store::Deadline deadline, DeadlineView view) {
+  void report_miss(store::Deadline deadline, DeadlineView view) {
     deadline.set_finished_at(state::index_time(view.finished_at));
     missed_.push_back(std::move(view));
-    DK_ASSIGN(const bool may_store, has_alert_fields());
-    if (!may_store) return {};
     *row_.mutable_reported_miss() = std::move(deadline);
     row_.set_miss_reported_at(state::index_time(now_));
-    return {};
   }
 
   Result<void> review(store::Deadline deadline) {
@@ -251,8 +243,8 @@ class DeadlineReviewer {
                                    : view.finish_by;
     if (view.status >= Status::Late || now_ >= verdict_at) {
       decide(deadline, view);
-      return view.status <= Status::Late ? report_miss(std::move(deadline), std::move(view))
-                                         : Result<void>();
+      if (view.status <= Status::Late) report_miss(std::move(deadline), std::move(view));
+      return {};
     }
     expect_event(verdict_at);
     // Just after an election, a step may look slow only because its result has yet to arrive.
@@ -365,9 +357,7 @@ class DeadlineReviewer {
     }
     // After the clock has gone back, a time that is ahead can already have its outcome.
     DK_ASSIGN(const auto* root, forecaster_.find_job(next.root_uid()));
-    if (next.scheduled_at() <= state::index_time(model::get_time(root->state.last_instant())))
-      return false;
-    return has_alert_fields();
+    return next.scheduled_at() > state::index_time(model::get_time(root->state.last_instant()));
   }
 
   // The owners of the job can send its messages anywhere. A report describes its last view.

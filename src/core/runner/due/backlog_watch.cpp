@@ -4,13 +4,10 @@
 
 #include "core/state/cluster/backlog.h"
 #include "core/state/commands.h"
-#include "core/state/views.h"
 
 namespace dkron::runner {
 
 void BacklogWatch::start(const store::SchedulerBacklog& stored) {
-  if (const auto cluster = state::read_cluster(services_.store.reader()))
-    version_ = state::cluster_version_of(*cluster);
   record_ = stored;
   is_behind_ = true;  // If the record is current.
   started_at_ = services_.clock.steady();
@@ -30,7 +27,7 @@ void BacklogWatch::observe(bool is_behind) {
   }
   record_.set_window_start_ns(state::default_window_start(record_, now).unix_nanos());
   record_.set_seen_at_ns(now.unix_nanos());
-  if (steady < next_record_at_ || version_ < 9) return;
+  if (steady < next_record_at_) return;
   next_record_at_ = steady + kRecordInterval;
   // If it fails, the next record replaces it.
   services_.propose(

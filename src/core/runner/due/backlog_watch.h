@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/runner/services.h"
-#include "core/state/features.h"
 
 namespace dkron::runner {
 
@@ -18,7 +17,6 @@ class BacklogWatch {
 
   // Continues with the previous leader's record.
   void start(const store::SchedulerBacklog& stored);
-  void on_change(const state::ClusterVersionRaised& change) { version_ = change.version; }
   // `is_behind`: due jobs are waiting, and only for capacity. While that is so, call it often.
   void observe(bool is_behind);
 
@@ -30,7 +28,6 @@ class BacklogWatch {
 
  private:
   Services services_;
-  state::ClusterVersion version_ = state::kFirstClusterVersion;
   store::SchedulerBacklog record_;
   bool is_behind_ = false;
   Duration started_at_{0};      // Steady time.

@@ -15,7 +15,7 @@ using testing_support::kStart;
 class Burst : public testing_support::LeaderFixture {
  protected:
   void SetUp() override {
-    bench_.raise_version(9);
+    bench_.raise_version(state::kMaxClusterVersion);
     leader_.nodes.backlogs["n1"].waiting = Admission::kPlaces / 2;
   }
   static store::JobDefinition timer(const std::string& name) {

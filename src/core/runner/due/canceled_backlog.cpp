@@ -5,7 +5,6 @@
 
 #include "core/runner/catch_up.h"
 #include "core/state/cluster/scheduler_pause.h"
-#include "core/state/start/facts.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
@@ -16,10 +15,8 @@ Result<std::optional<store::MissCommand>> plan_backlog_cancellation(const store:
                                                                     std::uint64_t uid,
                                                                     const TimeZone& server_zone,
                                                                     Instant now) {
-  DK_ASSIGN(const auto cluster, state::read_cluster(reader));
   DK_ASSIGN(const auto pauses, state::read_scheduler(reader));
-  if (state::cluster_version_of(cluster) < state::kDequeueVersion || pauses.has_pause())
-    return std::nullopt;
+  if (pauses.has_pause()) return std::nullopt;
   DK_ASSIGN(const auto job, state::find_job(reader, uid));
   if (!job || job->next.is_zero() || job->next > now) return std::nullopt;
   const bool may_await_node = job->node_window() > Duration(0) && now - job->next > seconds(1);

@@ -58,8 +58,7 @@ struct DueIndexer::Page {
   Result<void> read(const store::Reader& reader, const state::JobIndex& index, bool adds_rows,
                     Instant now) {
     DK_ASSIGN(const auto cluster, state::read_cluster(reader));
-    const bool is_allowed = state::cluster_version_of(cluster) >= state::kDueIndexVersion;
-    const std::uint64_t end = is_allowed ? (cluster.last_uid() + 1) / kDueBlockJobs : 0;
+    const std::uint64_t end = (cluster.last_uid() + 1) / kDueBlockJobs;
     for (int step = 0;
          step < kDueBlocksPerPage && block < end && command.blocks_size() < state::kDueBlocksAtOnce;
          ++step) {
@@ -82,8 +81,7 @@ struct DueIndexer::Page {
     }
     DK_ASSIGN(const auto count, state::read_message<store::JobCount>(reader, state::kJobCountKey));
     const std::uint64_t uncounted = cluster.last_uid() - count.last_uid();
-    command.set_counts_jobs(adds_rows && uncounted >= kDueBlockJobs &&
-                            state::cluster_version_of(cluster) >= state::kJobCountVersion);
+    command.set_counts_jobs(adds_rows && uncounted >= kDueBlockJobs);
     is_last = block >= end &&
               (!command.counts_jobs() || uncounted <= state::kDueBlocksAtOnce * kDueBlockJobs);
     return {};

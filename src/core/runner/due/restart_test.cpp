@@ -91,7 +91,7 @@ TEST_F(Restart, every_timer_runs_once_and_on_time_whatever_changes_while_jobs_lo
   SeededRandom random(test_seed());
   const auto below = [&](int limit) { return static_cast<std::int64_t>(random.below(limit)); };
   const auto any_name = [&] { return name_of(1 + random.below(kTimers + 20)); };
-  bench_.raise_version(state::kDueIndexVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   for (int i = 0; i < 15; ++i) save(any_name(), 10 + below(600));
   index_due_times();
   for (int i = 0; i < 15; ++i) save(any_name(), 10 + below(600));
@@ -118,7 +118,7 @@ TEST_F(Restart, every_timer_runs_once_and_on_time_whatever_changes_while_jobs_lo
 }
 
 TEST_F(Restart, a_timer_that_comes_due_during_a_very_slow_load_runs_afterwards) {
-  bench_.raise_version(state::kDueIndexVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   save("t7", 400);
   index_due_times();
   restart();
@@ -129,7 +129,7 @@ TEST_F(Restart, a_timer_that_comes_due_during_a_very_slow_load_runs_afterwards) 
 }
 
 TEST_F(Restart, a_replaced_state_wins_over_a_load_in_progress) {
-  bench_.raise_version(state::kDueIndexVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   index_due_times();
   restart();
   save("restored", 50);
@@ -140,36 +140,22 @@ TEST_F(Restart, a_replaced_state_wins_over_a_load_in_progress) {
 }
 
 TEST_F(Restart, a_store_whose_jobs_are_mostly_due_is_loaded_at_once) {
-  bench_.raise_version(state::kDueIndexVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   index_due_times();
   for (std::uint64_t uid = 1; uid <= 100; ++uid) save(name_of(uid), 60);
   restart();
   expect_complete_index();
 }
 
-TEST_F(Restart, rows_need_the_cluster_version_and_many_jobs) {
-  bench_.raise_version(state::kDueIndexVersion - 1);
-  EXPECT_EQ(index_due_times(), 0U);
-  bench_.raise_version(state::kDueIndexVersion);
+TEST_F(Restart, rows_need_many_jobs) {
+  bench_.raise_version(state::kMaxClusterVersion);
   EXPECT_EQ(index_due_times(kTimers + 1), 0U);
   EXPECT_EQ(index_due_times(), 1U);
   EXPECT_EQ(bench_.count(state::kDueRows), 2U);
 }
 
-TEST_F(Restart, a_leader_adds_the_rows_when_the_upgrade_completes) {
-  ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
-  DueIndexer indexer(leader_.services(), 100);
-  indexer.start();
-  for (const bool is_upgraded : {false, true}) {
-    bench_.raise_version(state::kDueIndexVersion - (is_upgraded ? 0 : 1));
-    leader_.loop.pass(DueIndexer::kInterval);
-    settle();
-    EXPECT_EQ(bench_.count(state::kDueRows), is_upgraded ? 2U : 0U);
-  }
-}
-
 TEST_F(Restart, rows_are_renewed_for_deleted_jobs_but_not_for_runs) {
-  bench_.raise_version(state::kDueIndexVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   save("t300", 1);
   index_due_times();
   const std::string row = bench_.store.rows().at(state::due_block_key(1));
@@ -187,10 +173,7 @@ TEST_F(Restart, rows_are_renewed_for_deleted_jobs_but_not_for_runs) {
 
 TEST_F(Restart, the_number_of_jobs_is_stored_and_follows_deletions) {
   const auto count_jobs = [this] { return state::count_jobs(bench_.store.reader()).value(); };
-  bench_.raise_version(state::kJobCountVersion - 1);
-  index_due_times();
-  EXPECT_EQ(bench_.count(state::kJobCountKey), 0U);
-  bench_.raise_version(state::kJobCountVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   for (std::uint64_t uid = kTimers + 1; uid <= 5'000; ++uid) save(name_of(uid), kFar);
   remove("t1");
   index_due_times();
@@ -206,7 +189,7 @@ TEST_F(Restart, the_number_of_jobs_is_stored_and_follows_deletions) {
 }
 
 TEST_F(Restart, the_invariant_finds_a_job_that_the_index_would_hide) {
-  bench_.raise_version(state::kDueIndexVersion);
+  bench_.raise_version(state::kMaxClusterVersion);
   index_due_times();
   store::JobState job = bench_.state("t1");
   model::set_time(job.mutable_next(), at(kStart));

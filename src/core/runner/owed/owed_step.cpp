@@ -154,8 +154,6 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
 Result<void> plan_owed_step(const store::Reader& reader, const TimeZone& zone, Instant now,
                             OwedStep* step) {
   DK_ASSERT(!step->adoption && !step->listing && !step->finish);
-  DK_ASSIGN(const auto cluster, state::read_cluster(reader));
-  if (state::cluster_version_of(cluster) < state::kOwedVersion) return {};
   DK_ASSIGN(const auto job, state::find_job_rows(reader, step->uid));
   if (!job) return {};
   if (step->checks_adoption) DK_TRY(plan_adoption(reader, *job, zone, now, step));

@@ -32,7 +32,6 @@ class OwedWatch {
     if (has_work(change.summary)) wake(change.summary.uid);
   }
   void on_change(const state::JobDeleted& change);
-  void on_change(const state::ClusterVersionRaised&) { find_jobs(); }
   void on_job_loaded(const state::JobSummary& job);
 
  private:

@@ -44,9 +44,8 @@ Result<std::set<std::uint64_t>> list_blockable_jobs(const store::Reader& reader)
 
 Result<std::optional<state::PendingSkip>> find_skip_of(const store::Reader& reader,
                                                        std::uint64_t uid, Instant now) {
-  DK_ASSIGN(const auto cluster, state::read_cluster(reader));
   DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
-  if (!job || state::cluster_version_of(cluster) < state::kOwedVersion) return std::nullopt;
+  if (!job) return std::nullopt;
   return state::find_pending_skip(reader, *job, now);
 }
 

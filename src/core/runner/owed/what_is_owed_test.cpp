@@ -341,16 +341,31 @@ class OwedAfterUpgrade : public testing_support::OwedFixture {
     pass_until(10);
     fail("a");
   }
+  // The old release has missed the times 20 to 40, and has stopped at 46.
+  void miss_three_times() {
+    step_down();
+    leader_.loop.pass(seconds(36));
+    const auto time = [](int second) {
+      return " <seconds: " + std::to_string(testing_support::kStart + second) + "> ";
+    };
+    commit<store::MissCommand>(state::Kind::Miss,
+                               uid_text() + " schedule_revision: " +
+                                   std::to_string(bench_.definition("a").schedule_revision()) +
+                                   " first" + time(20) + "last" + time(40) + "next" + time(50) +
+                                   "count: 3 reason: OUTSIDE_WINDOW");
+  }
   void upgrade() {
     EXPECT_EQ(owed(), "");
+    step_down();
     bench_.raise_version(state::kOwedVersion);
+    fail_over();
     pass_second();
     pass_second();
   }
 };
 
 TEST_F(OwedAfterUpgrade, is_what_needs_attention_until_it_is_dismissed) {
-  pass_without_leader(46);
+  miss_three_times();
   upgrade();
   EXPECT_EQ(owed(), "10+1 failed, 20+3 missed");
   change_owed("action: DISMISS");
@@ -393,8 +408,7 @@ TEST_F(OwedAfterUpgrade, is_no_pipeline_run_before_a_manual_success) {
 }
 
 TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
-  pass_without_leader(46);
-  step_down();
+  miss_three_times();
   bench_.raise_version(state::kOwedVersion);
   store::MissCommand miss;
   miss.set_uid(bench_.state("a").uid());

@@ -12,7 +12,7 @@ class SlotQueueTest : public testing_support::LeaderFixture {
  protected:
   SlotQueueTest() {
     store::SetClusterVersionCommand version;
-    version.set_version(9);
+    version.set_version(state::kMaxClusterVersion);
     bench_.apply(state::Kind::SetClusterVersion, version);
     set_pool("p", 1);
     fail_over();
