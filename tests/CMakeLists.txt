@@ -16,15 +16,17 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(python Python3::Interpreter -B)
 add_test(NAME tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
 add_test(NAME lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint.py --changed --build ${CMAKE_BINARY_DIR})
+add_test(NAME tools.tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/test_version_floor.py)
 add_test(NAME tools.lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/test_lint.py)
 add_test(NAME tools.runner COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_runner.py)
 add_test(NAME tools.check COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_check.py)
 add_test(NAME tools.shared_objects COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_shared_objects.py)
 add_test(NAME tools.harness COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/integration/support/test_supervision.py)
-set_tests_properties(tidy lint tools.lint tools.check tools.shared_objects PROPERTIES TIMEOUT 1800 LABELS "static;batch")
+set_tests_properties(tidy lint tools.tidy tools.lint tools.check tools.shared_objects PROPERTIES TIMEOUT 1800 LABELS "static;batch")
 # These test time limits, so they must not wait for the CPU at the lowest priority.
 set_tests_properties(tools.runner tools.harness PROPERTIES TIMEOUT 1800 LABELS static)
 dkron_test_inputs(lint NEEDS dkron_generated ui_packages)
+dkron_test_inputs(tools.tidy SOURCES tests/tidy)
 dkron_test_inputs(tools.lint SOURCES tests/lint)
 dkron_test_inputs(tools.runner tools.check SOURCES tests/runner)
 dkron_test_inputs(tools.shared_objects SOURCES tests/runner)
@@ -284,6 +286,7 @@ dkron_integration_test(job_status TIMEOUT 120 SOURCES tools/cli/jobs roles/api/j
 dkron_integration_test(run_ids TIMEOUT 120 SOURCES tools/cli/conventions roles/api/runs)
 dkron_integration_test(queued_runs TIMEOUT 180
   SOURCES core/runner core/state/pipelines core/state/start roles/api/history roles/leader)
+dkron_integration_test(key_order TIMEOUT 120 SOURCES core/runner)
 dkron_integration_test(values TIMEOUT 120
   SOURCES core/state/pipelines core/state/runs roles/node extensions/executor)
 dkron_integration_test(step_attention TIMEOUT 120

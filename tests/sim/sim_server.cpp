@@ -64,7 +64,7 @@ SimServer::SimServer(Environment environment)
 
 void SimServer::add_region_keeper() {
   region_keeper_ = std::make_unique<cluster::RegionKeeper>(cluster::RegionKeeper::Services{
-      loop_, env_.clock, *raft_, peers(), [this] { return machine_->cluster_version(); },
+      loop_, env_.clock, *raft_, peers(),
       [this](raft::Command command, raft::ProposeCallback done) {
         leader_->runner_services().propose({std::move(command)}, std::move(done), false);
       },
@@ -140,6 +140,7 @@ leader::Leader::Services SimServer::leader_services() {
           .store = *store_,
           .index = index_,
           .raft = *raft_,
+          .cluster_version = [this] { return machine_->versions().committed; },
           .propose =
               [this](auto commands, auto done, bool may_linger) {
                 if (env_.sites.is_witness(env_.name)) fail_simulation("a witness server proposes");

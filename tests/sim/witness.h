@@ -85,7 +85,7 @@ class Witness {
   const Promises& promises() const { return promises_; }
   PipelineWatch& pipelines() { return pipelines_; }
   StartPromises& start_promises() { return start_promises_; }
-  std::uint64_t cluster_version() const { return machine_->cluster_version(); }
+  std::uint64_t cluster_version() const { return machine_->versions().committed; }
 
   std::uint64_t launches() const { return launches_; }
   std::uint64_t skips() const { return skips_; }

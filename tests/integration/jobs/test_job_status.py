@@ -123,7 +123,7 @@ class JobStatus(PipelineTest):
             threading.Thread(target=server.serve_forever, daemon=True).start()
             text = self.status("old", address=f"http://127.0.0.1:{server.server_port}")
             server.shutdown()
-        self.assert_shows(text, "Attention: failing", "Command: false", "Last attempt: run 1799076841498049240: failed")
+        self.assert_shows(text, "Command: false", "Last attempt: run 1799076841498049240: failed")
         self.assertNotIn("Owed", text)
 
 

@@ -70,7 +70,6 @@ archive::TenureKeeper::Services BackedUpCluster::tenure_services() {
   return {loop_,
           world_.clock,
           world_.random,
-          [] { return state::kMaxClusterVersion; },
           [this] {
             store::RecordTenureCommand command;
             command.mutable_tenure()->set_node("server");

@@ -132,8 +132,6 @@ void AlertingServers::announce(std::size_t server, const cluster::Findings& find
                                           .leader = has_leader ? alerting_name(leader_) : "",
                                           .is_leader = has_leader && server == leader_,
                                           .reports_outages = is_sender,
-                                          .can_record = true,
-                                          .can_record_details = true,
                                           .recorded = sample_.announced});
   if (has_leader && !actions.record.updates().empty() &&
       cluster_.write(state::Kind::AnnounceFindings, actions.record))

@@ -25,8 +25,9 @@ class MixedNodes final : private rpc::RunClient {
       operate();
     }
     if (runs_[kDkron4] == 0) fail_simulation("the Dkron 4 agent got no runs");
-    return fmt::format("{} runs on Dkron 4, {} on 1.0.0, {} on this release; fingerprint {:016x}",
-                       runs_[kDkron4], runs_[kOlder], runs_[kCurrent], time_.fingerprint());
+    return fmt::format(
+        "{} runs on Dkron 4, {} on the previous release, {} on this one; fingerprint {:016x}",
+        runs_[kDkron4], runs_[kOlder], runs_[kCurrent], time_.fingerprint());
   }
 
  private:
@@ -85,17 +86,18 @@ class MixedNodes final : private rpc::RunClient {
   void lead(const std::vector<raft::Command>& offline = {}) {
     leader_.reset();
     leader_ = std::make_unique<LoneLeader>(
-        LoneLeader::World{time_,
-                          random_,
-                          clock_,
-                          faults_,
-                          network_,
-                          fleet_,
-                          *store_,
-                          Instant(),
-                          std::bind_front(&MixedNodes::on_change, this),
-                          {.programs = {{kDkron4, {true}}, {kOlder, {false, 8}}}},
-                          this},
+        LoneLeader::World{
+            time_,
+            random_,
+            clock_,
+            faults_,
+            network_,
+            fleet_,
+            *store_,
+            Instant(),
+            std::bind_front(&MixedNodes::on_change, this),
+            {.programs = {{kDkron4, {true}}, {kOlder, {false, state::kOldestLiveVersion}}}},
+            this},
         offline);
   }
 
@@ -134,14 +136,13 @@ class MixedNodes final : private rpc::RunClient {
 
   // What the node would drop from the run; null if nothing.
   const char* find_loss(const std::string& node, const rpc::RunRequest& request) const {
-    if (node == kCurrent) return nullptr;
+    if (node != kDkron4) return nullptr;
     const rpc::Launch& run = *request.launch;
     const bool is_http = request.job.executor == "http";
     const bool has_time = !run.scheduled_at.is_zero();
     if (run.pipeline && !run.pipeline->values.empty()) return "its parent's values";
     if (contains(request, "command", "DKRON_OUTPUT")) return "its own values";
     if (is_http && has_time && clock_.wall() - run.scheduled_at >= hours(1)) return "its past time";
-    if (node == kOlder) return nullptr;
     if (run.inputs) return "its inputs";
     if (contains(request, "command", "DKRON_FENCE")) return "its fence";
     if (is_http || !has_time) return nullptr;

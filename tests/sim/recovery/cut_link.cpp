@@ -12,12 +12,12 @@
 #include "core/state/invariants.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
-#include "core/state/reports/undecided.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "recovery/lone_leader.h"
 #include "report.h"
+#include "reports.pb.h"
 #include "sim_store.h"
 
 namespace dkron::sim {
@@ -258,8 +258,10 @@ class CutLink {
   }
 
   std::uint64_t undecided_times() const {
-    return must(state::count_undecided(west_.store->reader(), clock_.wall(), TimeZone::utc()))
-        .times;
+    std::uint64_t times = 0;
+    for (const auto& job : must(state::list_messages<store::JobState>(west_.store->reader(), "s/")))
+      times += job.owed().uncertain_times();
+    return times;
   }
 
   void dismiss_all() {

@@ -56,6 +56,7 @@ leader::Leader::Services LoneLeader::leader_services() {
           .store = world_.store,
           .index = index_,
           .raft = *this,
+          .cluster_version = [this] { return machine_->versions().committed; },
           .propose = std::bind_front(&LoneLeader::propose, this),
           .peers = nodes_.peers(),
           .client = world_.client != nullptr ? *world_.client : nodes_.client(),

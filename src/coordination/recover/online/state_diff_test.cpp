@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <ranges>
+
 #include "secrets.pb.h"
 
 namespace dkron::recover {

@@ -19,7 +19,7 @@ TEST(SchedulerPause, is_idempotent_survives_a_restart_and_raises_the_cluster_ver
   bench.pause(3);
   EXPECT_TRUE(bench.changes.empty());
   bench.restart();
-  EXPECT_EQ(bench.machine->cluster_version(), 3U);
+  EXPECT_EQ(bench.machine->versions().committed, 3U);
   const auto pause = read_scheduler_pause(bench.store.reader()).value();
   EXPECT_EQ(model::get_time(pause.value().since()), at(kStart + 2));
   bench.resume(4);

@@ -223,9 +223,10 @@ TEST_F(RestoredObjects, a_time_that_was_queued_in_the_snapshot_is_undecided) {
   bench_.launch("q", 3);
   save();
   restore_all();
-  const model::Job job = require_job(store_->reader(), "q").value();
+  const model::Job restored = require_job(store_->reader(), "q").value();
   EXPECT_THAT(
-      list_undecided(store_->reader(), job, Instant(), at(kStart + 100), TimeZone::utc()).value(),
+      list_undecided(store_->reader(), restored, Instant(), at(kStart + 100), TimeZone::utc())
+          .value(),
       testing::Not(testing::IsEmpty()));
 }
 
