@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/needs/judge.h"
 #include "core/state/owed/finish_plan.h"
@@ -22,6 +23,30 @@ namespace {
 using state::OwedEntry;
 
 constexpr int kListedEntriesPerCommand = 64;
+
+// The evidence that an uncertain time was done, such as a replay's execution, expires before its
+// ledger row. Unless the job's UncertainTimes go first, a later leader would adopt it again.
+Result<void> plan_settlement(const store::Reader& reader, const TimeZone& zone, Instant now,
+                             OwedStep* step) {
+  step->checks_settlement = false;
+  DK_ASSIGN(const auto mark, state::find_message<store::UncertainTimes>(
+                                 reader, state::note_key(state::kUncertainTimesRows, step->uid)));
+  DK_ASSIGN(const auto job, state::find_job(reader, step->uid));
+  if (!mark || !job) return {};
+  const Instant first = model::get_time(mark->first());
+  // A ledger row may have grown from an earlier one.
+  DK_ASSIGN(const auto row, state::find_outcome(reader, step->uid, first));
+  DK_ASSIGN(const auto ranges,
+            state::list_undecided(reader, *job, row ? model::get_time(row->first()) : first,
+                                  std::max(now, job->last_instant), zone));
+  if (!ranges.empty()) return {};
+  // The run of a backfill may yet fail to start, and a reported time may not have its row yet.
+  DK_ASSIGN(const auto backfill, state::find_backfill(reader, step->uid));
+  step->checks_settlement = (backfill && state::running_of(*backfill) > 0) ||
+                            (!job->next.is_zero() && first >= job->next);
+  if (!step->checks_settlement) step->settled = mark;
+  return {};
+}
 
 Result<void> plan_adoption(const store::Reader& reader, const state::FoundJob& rows,
                            const TimeZone& zone, Instant now, OwedStep* step) {
@@ -154,6 +179,7 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
 Result<void> plan_owed_step(const store::Reader& reader, const TimeZone& zone, Instant now,
                             OwedStep* step) {
   DK_ASSERT(!step->adoption && !step->listing && !step->finish);
+  if (step->checks_settlement) DK_TRY(plan_settlement(reader, zone, now, step));
   DK_ASSIGN(const auto job, state::find_job_rows(reader, step->uid));
   if (!job) return {};
   if (step->checks_adoption) DK_TRY(plan_adoption(reader, *job, zone, now, step));

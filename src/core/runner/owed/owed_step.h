@@ -9,6 +9,7 @@
 #include "domain/model/jobs/job.h"
 #include "lib/base/time_zone.h"
 #include "owed.pb.h"
+#include "reports.pb.h"
 #include "storage/store/store.h"
 
 namespace dkron::runner {
@@ -16,8 +17,10 @@ namespace dkron::runner {
 struct OwedStep {
   std::uint64_t uid = 0;
   bool checks_adoption = false;
+  bool checks_settlement = false;  // Planning leaves it set if it must be checked again.
 
   std::optional<store::AdoptOwedCommand> adoption{};
+  std::optional<store::UncertainTimes> settled{};  // No later leader needs to check the job.
   std::optional<store::ListOwedTimesCommand> listing{};
   std::optional<store::FinishOwedCommand> finish{};  // Without its run's ID and nodes.
   std::optional<model::Job> launched_job{};          // Set if `finish` needs nodes.
@@ -26,7 +29,7 @@ struct OwedStep {
   std::optional<model::Job> lost_job{};
 };
 
-// Fills in the commands of a step that has its first two fields.
+// Fills in the commands of a step that has its first three fields.
 Result<void> plan_owed_step(const store::Reader& reader, const TimeZone& zone, Instant now,
                             OwedStep* step);
 // The jobs whose ledger has times that may have run.

@@ -20,7 +20,16 @@ OwedWatch::OwedWatch(const Services& services, GroupIds& groups, WatchPace pace)
   find_jobs();
 }
 
+void OwedWatch::on_change(const state::JobChanged& change) {
+  const state::JobSummary& job = change.summary;
+  if (job.owed.uncertain > 0) uncertain_.insert(job.uid);
+  const bool is_decided = job.owed.uncertain == 0 && uncertain_.erase(job.uid) > 0;
+  if (is_decided) unsettled_.insert(job.uid);
+  if (is_decided || has_work(job)) wake(job.uid);
+}
+
 void OwedWatch::on_change(const state::JobDeleted& change) {
+  uncertain_.erase(change.uid);
   if (change.owed_times == 0) return;
   log::warning("scheduler: Deleted a job that still owed work",
                {{"job", change.name}, {"owed_times", change.owed_times}});
@@ -31,6 +40,7 @@ void OwedWatch::on_job_loaded(const state::JobSummary& job) {
   const bool has_missed = job.last_missed > job.last_success && !job.is_miss_settled;
   const bool may_lack_entries =
       !job.owes && !job.has_parent && (has_failed || has_missed || job.has_failed_pipeline);
+  if (job.owed.uncertain > 0) uncertain_.insert(job.uid);
   if (may_lack_entries) unadopted_.insert(job.uid);
   if (may_lack_entries || has_work(job)) wake(job.uid);
 }
@@ -44,7 +54,8 @@ void OwedWatch::find_jobs() {
     term_.cancel_alarm();
     const bool was_in_round = std::exchange(is_in_round_, true);  // The visit locks the index.
     services_.index.visit_notable(Instant(), [this](const auto& job) { on_job_loaded(job); });
-    unadopted_.insert(uids->begin(), uids->end());
+    unadopted_.insert_range(*uids);
+    unsettled_.insert_range(*uids);
     for (const std::uint64_t uid : *uids) wake(uid);
     if (!was_in_round) end_round();
   });
@@ -70,7 +81,8 @@ void OwedWatch::begin_round() {
   while (!changed_.empty() && steps.size() < kJobsPerRound) {
     const auto next = changed_.upper_bound(last_read_);
     last_read_ = changed_.extract(next == changed_.end() ? changed_.begin() : next).value();
-    steps.push_back({last_read_, unadopted_.erase(last_read_) > 0});
+    steps.push_back(
+        {last_read_, unadopted_.erase(last_read_) > 0, unsettled_.erase(last_read_) > 0});
   }
   const auto read = [steps, &store = services_.store, zone = services_.server_zone,
                      now = services_.clock.wall()] {
@@ -85,6 +97,7 @@ void OwedWatch::begin_round() {
   is_in_round_ = term_.read(read, [this](const auto& planned) { propose(planned); });
   for (const OwedStep& step : steps) {
     if (!is_in_round_ && step.checks_adoption) unadopted_.insert(step.uid);
+    if (!is_in_round_ && step.checks_settlement) unsettled_.insert(step.uid);
   }
 }
 
@@ -108,11 +121,15 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
   std::vector<raft::Command> commands;
   std::vector<std::uint64_t> adopted;
   std::size_t runs = services_.nodes.waiting();
+  store::SettleTimesCommand settle;
   for (const OwedStep& step : steps) {
+    if (step.checks_settlement) unsettled_.insert(step.uid);
+    if (step.settled) *settle.add_jobs() = *step.settled;
     if (step.adoption) {
       commands.push_back(state::make_command(state::Kind::AdoptOwed, *step.adoption));
       adopted.push_back(step.uid);
-    } else if (!unadopted_.contains(step.uid) && !has_work(services_.index.flags_of(step.uid))) {
+    } else if (!unadopted_.contains(step.uid) && !unsettled_.contains(step.uid) &&
+               !has_work(services_.index.flags_of(step.uid))) {
       watched_.erase(step.uid);
       absent_at_.erase(step.uid);
     }
@@ -133,6 +150,8 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
     model::set_time(finish.mutable_now(), services_.clock.wall());
     commands.push_back(state::make_command(state::Kind::FinishOwed, finish));
   }
+  if (!settle.jobs().empty())
+    commands.push_back(state::make_command(state::Kind::SettleTimes, settle));
   if (commands.empty()) return end_round();
   term_.propose(std::move(commands), [this, adopted](const auto& outcomes) {
     if (!outcomes) unadopted_.insert(adopted.begin(), adopted.end());

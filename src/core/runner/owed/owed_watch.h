@@ -28,9 +28,7 @@ class OwedWatch {
 
   OwedWatch(const Services& services, GroupIds& groups, WatchPace pace);
 
-  void on_change(const state::JobChanged& change) {
-    if (has_work(change.summary)) wake(change.summary.uid);
-  }
+  void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
   void on_job_loaded(const state::JobSummary& job);
 
@@ -53,6 +51,8 @@ class OwedWatch {
   std::set<std::uint64_t> watched_;
   std::set<std::uint64_t> changed_;    // Since they were last read.
   std::set<std::uint64_t> unadopted_;  // They may lack entries for their older records.
+  std::set<std::uint64_t> uncertain_;  // They owe times that may have run.
+  std::set<std::uint64_t> unsettled_;  // They may no longer need their UncertainTimes.
   std::uint64_t last_read_ = 0;        // The jobs take turns.
   // By job: the steady time at which the node of its lost attempt was last seen to be away.
   std::map<std::uint64_t, Duration> absent_at_;

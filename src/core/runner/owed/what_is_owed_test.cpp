@@ -1,5 +1,6 @@
 // Which times a job owes, with `must_succeed: each` and with `latest`.
 #include "core/runner/owed/owed_fixture.h"
+#include "core/runner/owed/owed_step.h"
 #include "core/state/jobs/plan_save.h"
 #include "core/state/views.h"
 
@@ -420,6 +421,28 @@ TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
   fail_over();
   pass_second();
   EXPECT_EQ(owed(), "10+1 may_have_run, 20+3 may_have_run, 50+1 may_have_run");
+}
+
+TEST_F(OwedAfterUpgrade, is_not_searched_again_once_no_time_is_undecided) {
+  miss_three_times();
+  upgrade();
+  store::MissCommand miss;
+  miss.set_uid(bench_.state("a").uid());
+  miss.set_schedule_revision(bench_.definition("a").schedule_revision());
+  *miss.mutable_first() = *miss.mutable_last() = *miss.mutable_now() = bench_.state("a").next();
+  miss.set_count(1);
+  miss.set_reason(store::LedgerRow::RESTORED);
+  ASSERT_EQ(bench_.apply(state::Kind::Miss, miss).code, ErrorCode::Ok);
+  const auto count_after_failover = [this] {
+    fail_over();
+    pass_second();
+    return list_uncertain_jobs(bench_.store.reader()).value().size();
+  };
+  pass_until(55);
+  EXPECT_EQ(count_after_failover(), 1U);
+  change_owed("action: DISMISS");
+  pass_second();
+  EXPECT_THAT(list_uncertain_jobs(bench_.store.reader()).value(), testing::IsEmpty());
 }
 
 TEST_F(OwedAfterUpgrade, may_have_run_if_it_is_from_before_a_recovery) {
