@@ -252,6 +252,12 @@ void Coordinator::read_merged_jobs(const Sides& sides, const std::shared_ptr<Mer
   read_objects(sides.fenced.address, {.next = job_rows_key(merge->ids[next].substr(prefix.size()))},
                [this, sides, merge, next](Result<rpc::ObjectPage> page) {
                  if (!page) return merge->done(fail(page.error()));
+                 if (page->rows.empty()) {
+                   return merge->done(fail(
+                       ErrorCode::Conflict,
+                       sides.fenced.node_name + " lists nothing for " + merge->ids[next] +
+                           ". If it runs an older release, upgrade it first. Nothing was merged"));
+                 }
                  merge->diff.job_rows.merge(page->rows);
                  read_merged_jobs(sides, merge, next + 1);
                });

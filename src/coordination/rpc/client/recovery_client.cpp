@@ -47,7 +47,14 @@ class GrpcRecoveryClient final : public RecoveryClient {
   }
 
   void list_objects(const std::string& address, std::string from, OnObjectPage done) override {
-    const auto read = [](const v1::ListObjectsResponse& response) {
+    const auto read = [address, is_first = from.empty()](
+                          const v1::ListObjectsResponse& response) -> Result<ObjectPage> {
+      // A comparison without them would advise a rejoin that loses them.
+      if (is_first && !response.has_restrictions()) {
+        return fail(ErrorCode::Conflict,
+                    "the server at " + address +
+                        " runs a release that cannot list its holds and pauses. Upgrade it first");
+      }
       ObjectPage page{.next = response.next()};
       for (const auto& row : response.rows()) page.rows[row.key()] = row.value();
       return page;
