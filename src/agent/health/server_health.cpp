@@ -47,8 +47,9 @@ cluster::Finding describe_outdated_node(const cluster::Peer& node) {
   if (!node.is_server) return cluster::make_finding("node_outdated", node.name, cause);
   return cluster::make_finding(
       "node_outdated", node.name, cause,
-      fmt::format("Upgrade the cluster to {} first, or stop all nodes and upgrade them together",
-                  state::kOldestLiveRelease));
+      fmt::format("Upgrade the cluster to {} first, or stop all nodes and upgrade them together. "
+                  "Remove any max-cluster-version below {}",
+                  state::kOldestLiveRelease, state::kOldestLiveVersion));
 }
 
 cluster::Findings check_waits(const leader::Leader& leader) {

@@ -101,15 +101,15 @@ Result<void> check_hello(const Hello& hello, const Identity& ours, const Version
   // The previous release announces what it has applied, which is little if it is new or behind.
   // That is certain once the floor is committed, and for a server that supports it and has applied
   // none.
-  const bool is_only_behind =
-      versions.committed >= versions.floor || (hello.cluster_version == 1 && has_accepted_ours);
+  const bool is_only_behind = versions.committed >= versions.floor ||
+                              (hello.cluster_version == Versions().committed && has_accepted_ours);
   if (hello.cluster_version < versions.floor && !is_only_behind) {
     return fail(ErrorCode::Conflict,
                 fmt::format("the cluster is at version {}, but this release needs {}: upgrade the "
-                            "cluster to {} first, or stop all nodes and upgrade them together "
-                            "(\"{}\" refuses \"{}\")",
+                            "cluster to {} first, or stop all nodes and upgrade them together. "
+                            "Remove any max-cluster-version below {} (\"{}\" refuses \"{}\")",
                             hello.cluster_version, versions.floor, versions.floor_release,
-                            ours.node_name, name));
+                            versions.floor, ours.node_name, name));
   }
   return {};
 }

@@ -88,7 +88,8 @@ class Transport {
   bool is_closing_ = false;
   // By a number of their own, since a dialed connection may come after their end.
   std::unordered_map<std::uint64_t, OutgoingConnection*> outgoing_;
-  std::set<std::uint64_t> accepted_by_;  // The servers that have accepted our latest hello.
+  std::unordered_set<std::uint64_t>
+      accepted_by_;  // The servers that have accepted our latest hello.
   std::uint64_t next_outgoing_ = 1;
   std::unordered_set<IncomingConnection*> incoming_;
   Seldom seldom_;

@@ -51,7 +51,8 @@ TEST(Hello, a_version_below_the_floor_is_refused_until_the_floor_is_committed) {
   Versions versions{.committed = 10, .floor = 11, .highest = 12, .floor_release = "1.3.0"};
   EXPECT_EQ(check_hello(hello, {"me", 77, 5}, versions).error().message,
             "the cluster is at version 10, but this release needs 11: upgrade the cluster to 1.3.0 "
-            "first, or stop all nodes and upgrade them together (\"me\" refuses \"you\")");
+            "first, or stop all nodes and upgrade them together. Remove any "
+            "max-cluster-version below 11 (\"me\" refuses \"you\")");
   EXPECT_FALSE(check_hello(hello, {"me", 77, 5}, versions, true)) << "it is held at that version";
   hello.cluster_version = 11;
   EXPECT_TRUE(check_hello(hello, {"me", 77, 5}, versions));
