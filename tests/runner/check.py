@@ -55,7 +55,7 @@ def check(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -> bo
             print(f"{name:36}{reason}")
         return True
     stages = plan_stages([job for job in tests if job.name in reasons])
-    passes = Passes(suite.build, files, impact.find_inputs, repeats=bool(arguments.pattern))
+    passes = Passes(root, suite.build, files, impact.find_inputs, repeats=bool(arguments.pattern))
     has_passed = run_to_end(Run(suite, stages, passes))
     if has_passed and not arguments.pattern and not arguments.since:
         baseline.move_to(files, declarations)

@@ -20,10 +20,12 @@ INSTALLED_PACKAGES = pathlib.Path("/var/lib/dpkg/status")
 class Passes:
     """`find_inputs` selects the files that a test depends on. With `repeats`, no test counts as passed."""
 
-    def __init__(self, build: pathlib.Path, files: Snapshot, find_inputs: Callable[[Job, Iterable[str]], list[str]],
-                 repeats: bool = False) -> None:
+    def __init__(self, root: pathlib.Path, build: pathlib.Path, files: Snapshot,
+                 find_inputs: Callable[[Job, Iterable[str]], list[str]], repeats: bool = False) -> None:
+        self.root = root
         self.build = build
         self.files = files
+        self.written_at = {path: self.find_write_time(path) for path in files}
         self.find_inputs = find_inputs
         self.repeats = repeats
         self.link_inputs = read_link_inputs(build)
@@ -44,6 +46,9 @@ class Passes:
         return not self.repeats and self.recorded.get(job.name) == self.keys[job.name]
 
     def record(self, job: Job) -> None:
+        """A test may have read a file that was edited during the run, so its pass proves nothing about `files`."""
+        if any(self.find_write_time(path) != self.written_at[path] for path in self.find_inputs(job, self.files)):
+            return
         self.recorded[job.name] = self.keys[job.name]
         write_record(self.path, self.recorded)
 
@@ -51,6 +56,12 @@ class Passes:
         """Call it after a failure, which an earlier pass with the same inputs must not hide."""
         if self.recorded.pop(job.name, None):
             write_record(self.path, self.recorded)
+
+    def find_write_time(self, path: str) -> int | None:
+        try:
+            return (self.root / path).lstat().st_mtime_ns
+        except FileNotFoundError:
+            return None
 
     def hash_file(self, path: pathlib.Path) -> str:
         if path not in self.hashes:

@@ -118,7 +118,7 @@ def run_suite(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -
     stages = plan_stages(suite.list_tests(arguments.pattern))
     passes = None
     if not suite.is_soak and is_checkout(root):
-        passes = Passes(suite.build, read_working_tree(root), Impact(root, suite.build).find_possible_inputs,
+        passes = Passes(root, suite.build, read_working_tree(root), Impact(root, suite.build).find_possible_inputs,
                         repeats=arguments.all or bool(arguments.pattern))
     return run_to_end(Run(suite, stages, passes))
 

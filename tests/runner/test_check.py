@@ -200,6 +200,12 @@ class Test(Repository):
         with unittest.mock.patch.dict("os.environ", SEED="another"):
             self.assertEqual(self.started(), self.ALL)
 
+    def test_an_edit_during_the_run_is_no_pass_of_the_earlier_text(self):
+        self.write("tests/runs.py", f"echo edited >{self.root}/docs/a.md\n")
+        self.started()
+        self.write("docs/a.md", "")
+        self.assertIn("runs", self.started())
+
     def test_a_failure_ends_an_earlier_pass(self):
         self.write("tests/runs.py", "test ! -e broken\n")
         self.started()
