@@ -27,7 +27,7 @@ def package(variable="DKRON_DEB"):
 
 
 def released_package(version):
-    """Builds it once, unless a variable such as DKRON_DEB_1_1_0 names it."""
+    """Builds it once, unless a variable such as DKRON_DEB_1_3_0 names it."""
     CACHE.mkdir(parents=True, exist_ok=True)
     with (CACHE / "released.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
