@@ -28,9 +28,12 @@ def is_elected(server):
     return (server.ready() or {}).get("raft_state") == "leader"
 
 
-def has_converted(server):
-    """The leader applies the conversion before any follower knows that it is committed."""
+def has_logged_conversion(server):
     return any(map(CONVERTED.search, server.lines[:]))
+
+
+def has_converted(server):
+    return has_logged_conversion(server) and is_elected(server)
 
 
 def catch(condition, servers):
@@ -77,7 +80,7 @@ class KilledTest(ClusterTest):
         second.start()
         leader = catch(moment, [first, second])
         leader.kill()
-        print(f"killed {leader.name} {'after' if has_converted(leader) else 'before'} it had reached the version floor")
+        print(f"killed {leader.name} {'after' if has_logged_conversion(leader) else 'before'} the conversion")
         third.start()
         self.nodes.wait_leader()
         leader.start()
