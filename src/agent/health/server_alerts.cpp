@@ -167,16 +167,16 @@ std::set<std::string> ServerAlerts::unchecked_codes() const {
 void ServerAlerts::announce(const cluster::ClusterHealth& health) {
   // A store without space blocks the Raft thread, so the known leader and the record are stale.
   const bool is_blocked = services_.replica.store().is_out_of_space();
-  const cluster::FindingAnnouncer::Actions actions = announcer_.observe(
-      {.now = system_clock().steady(),
-       .wall = system_clock().wall(),
-       .findings = health.findings,
-       .leader = is_blocked ? "" : health.leader,
-       .is_leader = services_.parts.leader.is_established(),
-       .reports_outages = reports_outages(health),
-       .recorded = stored_.announced,
-       .owned_by_others = services_.announced_by_others(),
-       .unchecked_codes = unchecked_codes()});
+  const cluster::FindingAnnouncer::Actions actions =
+      announcer_.observe({.now = system_clock().steady(),
+                          .wall = system_clock().wall(),
+                          .findings = health.findings,
+                          .leader = is_blocked ? "" : health.leader,
+                          .is_leader = services_.parts.leader.is_established(),
+                          .reports_outages = reports_outages(health),
+                          .recorded = stored_.announced,
+                          .owned_by_others = services_.announced_by_others(),
+                          .unchecked_codes = unchecked_codes()});
   for (const state::FindingUpdate& update : actions.send_now) send_from_memory(update, health);
   if (actions.record.updates().empty() || std::exchange(is_recording_, true)) return;
   services_.submit(state::make_write(state::Kind::AnnounceFindings, actions.record),

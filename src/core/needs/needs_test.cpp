@@ -111,7 +111,7 @@ TEST(Needs, include_only_the_job_fields_that_concern_the_node) {
   job.secrets.env["A"] = "a";
   job.inputs["MODE"].default_value = "fast";
   job.max_run_time = seconds(1);
-  EXPECT_EQ(required_version(of_run(job)), 5U);
+  EXPECT_EQ(required_version(of_run(job)), state::kOldestLiveVersion);
   EXPECT_EQ(unmet(job), "inputs, the job field \"secrets\"|max_run_time");
 }
 

@@ -310,32 +310,25 @@ TEST_F(ConfigTest, reads_all_documents_and_starts_despite_a_broken_later_one) {
   EXPECT_TRUE(all.config.server);
   EXPECT_EQ(all.config.region, "b");
   EXPECT_THAT(all.warnings, ElementsAre(AllOf(HasSubstr("c.yml: line 4"), HasSubstr("line 1"))));
-  for (const std::string later : {"rpc-port: x", "a: [", "text"}) {
+  for (const std::string later : {"a: [", "text"}) {
     const Loaded first = load_file("c.yml", "region: a\n---\n" + later);
     EXPECT_EQ(first.config.region, "a");
     EXPECT_EQ(first.warnings.size(), 1U) << later;
+    EXPECT_EQ(load_file("c.yml", "---\n# empty\n---\n" + later).warnings.size(), 1U) << later;
   }
 }
 
-TEST_F(ConfigTest, starts_despite_an_error_in_what_earlier_releases_did_not_read) {
+TEST_F(ConfigTest, an_invalid_setting_is_an_error_wherever_it_is_written) {
   const std::pair<std::string, std::string> files[] = {
-      {"c.env", "region=a\nDKRON_TAGS=a=b"},
-      {"c.env", "region=a\nDKRON_RPC_PORT=${PORT}"},
+      {"c.env", "region=a\nDKRON_RPC_PORT=x"},
       {"c.env", "region=a\nrpc-port = x"},
+      {"c.env", "rpc-port=x\nDKRON_REGION=a"},
+      {"c.yml", "region: a\n---\nrpc-port: x"},
       {"c.yml", "x-a: &a {rpc-port: x}\n<<: *a\nregion: a"}};
   for (const auto& [name, content] : files) {
-    const Loaded loaded = load_file(name, content);
-    EXPECT_EQ(loaded.config.region, "a") << content;
-    EXPECT_FALSE(loaded.warnings.empty()) << content;
+    write(name, content);
+    EXPECT_THAT(error_of({"--config=" + name}), HasSubstr("rpc-port")) << content;
   }
-  for (const std::string later : {"rpc-port: x", "a: [", "text"})
-    EXPECT_EQ(load_file("c.yml", "---\n# empty\n---\n" + later).warnings.size(), 1U) << later;
-  const Loaded others = load_file(
-      "c.env", "DKRON_RPC_PORT=x\nDKRON_CERT_FILE=a\nDKRON_KEY_FILE=b\nDKRON_TRUSTED_CA_FILE=c");
-  EXPECT_TRUE(others.config.tls.is_on());
-  EXPECT_THAT(others.warnings, ElementsAre(HasSubstr("ignoring 'rpc-port'")));
-  write("c.env", "rpc-port=x\nDKRON_REGION=a");
-  EXPECT_THAT(error_of({"--config=c.env"}), HasSubstr("rpc-port"));
 }
 
 TEST_F(ConfigTest, keeps_secrets_and_payloads_of_a_dotenv_file_whole) {

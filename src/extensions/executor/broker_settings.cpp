@@ -17,7 +17,6 @@
 namespace dkron::executor {
 namespace {
 
-
 Result<Duration> parse_broker_timeout(std::string_view text) {
   const bool is_seconds = go::parse_int(text).has_value();
   const auto timeout = parse_duration(std::string(text).append(is_seconds ? "s" : ""));

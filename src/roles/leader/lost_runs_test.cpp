@@ -77,7 +77,7 @@ TEST_F(LostRunsTest, leaves_the_run_lost_if_the_node_has_no_proof) {
 }
 
 TEST_F(LostRunsTest, does_not_ask_an_older_node_and_forgets_the_attempt_in_the_end) {
-  bring_back(member("n1"));
+  bring_back(member("n1", {{"dkron_cv", std::to_string(state::kOldestLiveVersion - 1)}}));
   EXPECT_EQ(rows(), 1U);
   run_round(LostRuns::kMaxAge + LostRuns::kIdlePause);
   leader_.commit();

@@ -12,6 +12,7 @@
 #include "core/state/invariants.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/reports/undecided.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -46,7 +47,8 @@ class CutLink {
       if (!started_.contains({kParentUid, (fenced_at.floor_seconds() + seconds(2)).unix_nanos()}))
         fail_simulation("a time of the pause has run in neither site");
     } else {
-      if (undecided_times() == 0) fail_simulation("unreported times are no finding");
+      if (undecided_times() == 0) fail_simulation("unreported times are not undecided");
+      if (owed_uncertain_times() == 0) fail_simulation("unreported times are no finding");
       way_ == Way::AfterResume ? report_from_server() : report_from_agents();
     }
     check_catch_up(true);
@@ -257,7 +259,20 @@ class CutLink {
     }
   }
 
+  // What `dkron catch-up` lists. It leaves out the times of which only a step may have run.
   std::uint64_t undecided_times() const {
+    const store::Reader& west = west_.store->reader();
+    std::uint64_t times = 0;
+    for (std::uint64_t uid = kParentUid; uid <= kChildUid; ++uid) {
+      const model::Job job = must(state::find_job(west, uid)).value();
+      for (const auto& range :
+           must(state::list_undecided(west, job, Instant(), clock_.wall(), TimeZone::utc())))
+        times += range.count;
+    }
+    return times;
+  }
+
+  std::uint64_t owed_uncertain_times() const {
     std::uint64_t times = 0;
     for (const auto& job : must(state::list_messages<store::JobState>(west_.store->reader(), "s/")))
       times += job.owed().uncertain_times();
@@ -273,7 +288,7 @@ class CutLink {
       submit(state::Kind::DismissTimes, command);
     }
     pass(seconds(1));
-    if (undecided_times() > 0) fail_simulation("dismissed times are still a finding");
+    if (undecided_times() > 0) fail_simulation("dismissed times are still undecided");
   }
 
   SimTime time_;

@@ -4,6 +4,7 @@
 
 #include <ranges>
 
+#include "restore.pb.h"
 #include "secrets.pb.h"
 
 namespace dkron::recover {
@@ -63,9 +64,11 @@ TEST(StateDiff, a_merge_puts_dependencies_first_and_refuses_what_it_cannot_copy)
               {job_row("newer")});
   const auto steps =
       plan_merge(diff, {"jobs/child", "tokens/a", "jobs/parent", "policies/ops", "tokens/a"});
-  ASSERT_EQ(steps.value().size(), 3U);
+  ASSERT_EQ(steps.value().size(), 5U) << "the jobs' upload has a beginning and an end";
   EXPECT_EQ(steps->front().what, "policies/ops");
-  EXPECT_EQ(std::get<state::RestoreJobs>(steps->back().request).jobs.at(0).name, "parent");
+  store::RestoreObjectsCommand jobs;
+  ASSERT_TRUE(jobs.ParseFromString(std::get<state::Write>(steps->at(3).request).payload));
+  EXPECT_THAT(jobs.jobs(), testing::ElementsAre("parent", "child"));
   EXPECT_EQ(plan_merge(diff, {"jobs/child", "typo"}).error().code, ErrorCode::NotFound);
   EXPECT_EQ(plan_merge(diff, {"jobs/child"}).error().code, ErrorCode::InvalidArgument);
   EXPECT_EQ(plan_merge(diff, {"jobs/newer"}).error().code, ErrorCode::InvalidArgument);

@@ -86,8 +86,8 @@ class GrpcRecoveryClient final : public RecoveryClient {
                  {},
                  timeout,
                  /*explains_failure=*/true},
-                [read, done = std::move(done)](const Result<void>& result,
-                                               const google::protobuf::Message& response) {
+                [read = std::move(read), done = std::move(done)](
+                    const Result<void>& result, const google::protobuf::Message& response) {
                   if (!result) return done(fail(result.error()));
                   done(read(static_cast<const Response&>(response)));
                 });

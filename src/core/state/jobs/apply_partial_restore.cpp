@@ -24,7 +24,6 @@ namespace {
 
 using RestoredJobPlan = store::RestoreObjectsCommand::JobPlan;
 
-
 // Nothing has checked that the uploaded rows fit together.
 Result<FoundJob> get_uploaded_job(const store::Reader& snapshot, const std::string& name) {
   FoundJob job;

@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/state/pipelines/triggers/child_triggers.h"
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/step_context.h"
+#include "core/state/pipelines/triggers/child_triggers.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/no_start.h"

@@ -37,7 +37,7 @@ class Courier {
     std::optional<Duration> wakes_at;
     std::set<std::uint64_t> unread;
     bool is_loaded = false;
-    bool is_busy = false;       // With a read or a commit.
+    bool is_busy = false;  // With a read or a commit.
     bool must_read = true;
     // As committed.
     bool has_destinations = false;

@@ -11,6 +11,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/history/deadlines_command.h"
+#include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/columns.h"
 #include "tools/cli/time_text.h"
