@@ -29,6 +29,13 @@ class ApiClientTest : public testing::Test {
     net::Headers headers{};
   };
 
+  static Server without_leader() {
+    return {
+        .status = 503,
+        .body = "no leader",
+        .headers = {{"X-Dkron-Error-Code", "unavailable"}, {"X-Dkron-Error-Detail", "no_leader"}}};
+  }
+
   ApiClient make_client(const std::string& addresses) {
     return ApiClient(addresses, {}, [this](const net::FetchOptions& o) { return fetch(o); });
   }
@@ -71,7 +78,7 @@ TEST_F(ApiClientTest, prefers_a_ready_server_but_settles_for_one_that_responds) 
 }
 
 TEST_F(ApiClientTest, repeats_a_write_that_was_refused_for_lack_of_a_leader) {
-  servers_['a'] = {.status = 503, .body = "no leader: quorum lost"};
+  servers_['a'] = without_leader();
   EXPECT_TRUE(client_.call("POST", "/x"));
   EXPECT_EQ(receivers_, "ab");
 }
@@ -95,7 +102,7 @@ TEST_F(ApiClientTest, says_that_an_outcome_is_unknown_until_the_same_write_succe
   EXPECT_THAT(client.call("POST", "/y").error().message, Not(unknown));
   servers_['a'] = {};
   EXPECT_TRUE(client.call("POST", "/x"));
-  servers_['a'] = {.status = 503, .body = "no leader"};
+  servers_['a'] = without_leader();
   EXPECT_EQ(client.call("POST", "/x").error().message, "no leader");
   servers_['a'] = {.status = 504, .body = "Gateway Timeout"};
   EXPECT_THAT(client.call("POST", "/x").error().message, unknown);
@@ -111,7 +118,7 @@ TEST_F(ApiClientTest, repeats_a_read_unless_a_part_of_it_was_delivered) {
 
 TEST_F(ApiClientTest, the_error_names_every_address) {
   servers_['a'].is_up = servers_['c'].is_up = false;
-  servers_['b'] = {.status = 503, .body = "no leader"};
+  servers_['b'] = without_leader();
   EXPECT_THAT(client_.call("POST", "/x").error().message,
               AllOf(HasSubstr("http://a:1: connection refused"),
                     HasSubstr("http://b:1 responded: no leader"), HasSubstr("http://c:1")));
@@ -136,13 +143,13 @@ TEST_F(ApiClientTest, only_the_headers_of_a_current_server_decide_whether_a_writ
   EXPECT_EQ(client_.call("POST", "/x").error().detail, ErrorDetail::OutcomeUnknown);
 }
 
-TEST_F(ApiClientTest, errors_of_an_earlier_release_have_a_detail_too) {
+TEST_F(ApiClientTest, errors_without_the_headers_get_a_detail_from_their_status) {
   const ApiClient client = make_client("a:1");
   const auto detail_for = [&](const Server& server) {
     servers_['a'] = server;
     return client.call("GET", "/x").error().detail;
   };
-  EXPECT_EQ(detail_for({.status = 404, .body = "token not found"}), ErrorDetail::TokenNotFound);
+  EXPECT_EQ(detail_for({.status = 404, .body = "token not found"}), ErrorDetail::None);
   EXPECT_EQ(detail_for({.status = 401, .body = "token not found"}),
             ErrorDetail::CredentialsRefused);
   EXPECT_EQ(detail_for({.status = 403}), ErrorDetail::PermissionDenied);

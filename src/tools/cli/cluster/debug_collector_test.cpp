@@ -25,16 +25,13 @@ std::string all_text(const ServerDiagnostics& diagnostics) {
   return text;
 }
 
-TEST(DebugCollector, masks_what_an_earlier_release_or_a_proxy_reveals) {
+TEST(DebugCollector, omits_unknown_job_fields_and_the_text_of_a_refusal) {
   const auto diagnostics = collect_from([](const std::string& url) -> net::FetchResult {
-    if (url.ends_with("/debug/vars"))
-      return {200, {}, R"({"cmdline":["dkron","agent","--webhook-url=http://h/hunter2"]})"};
     if (url.find("/v1/jobs") != std::string::npos)
       return {200, {}, R"([{"name":"backup","a_future_field":"hunter2"}])"};
     return {403, {}, "wrong password hunter2"};
   });
-  EXPECT_THAT(all_text(diagnostics), AllOf(HasSubstr("--webhook-url=***"), HasSubstr("backup"),
-                                           Not(HasSubstr("hunter2"))));
+  EXPECT_THAT(all_text(diagnostics), AllOf(HasSubstr("backup"), Not(HasSubstr("hunter2"))));
   EXPECT_THAT(diagnostics.failures, Contains("GET /v1/peers: status 403"));
 }
 
