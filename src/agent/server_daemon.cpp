@@ -152,7 +152,8 @@ class ServerDaemon final : public Daemon {
           const auto other = recovery_->guard.recent_follower();
           if (!other) return std::nullopt;
           return cluster::Leaderless::Follower{other->node_name, other->leader_address};
-        }});
+        },
+        [this] { return core_.membership().outdated_nodes(core_.peers()); }});
     drills_.emplace(core_, *replica_, submit);
     alerts_.emplace(ServerAlerts::Services{core_, *replica_, *parts_, submit,
         [this] { return assess(); }, [this] { return health_->owed_findings(); },

@@ -1,7 +1,5 @@
 #include "agent/health/server_health.h"
 
-#include <fmt/format.h>
-
 #include <chrono>
 #include <set>
 #include <string>
@@ -36,20 +34,6 @@ cluster::Finding describe_full_store(const std::string& name, const Path& data_d
                                "Make " + std::to_string(kWriteBuffersMib + (bytes >> 20U)) +
                                    " MiB free in its data directory, which is enough to compact "
                                    "its whole store. The server then continues by itself");
-}
-
-// Gossip admits such a server only until the cluster has committed the version floor.
-cluster::Finding describe_outdated_node(const cluster::Peer& node) {
-  const std::string cause = fmt::format(
-      "{} {} supports only cluster version {}, and this release needs {}, so {}",
-      node.is_server ? "server" : "agent", node.name, node.max_version, state::kOldestLiveVersion,
-      node.is_server ? "the two cannot form a cluster" : "it gets no new runs");
-  if (!node.is_server) return cluster::make_finding("node_outdated", node.name, cause);
-  return cluster::make_finding(
-      "node_outdated", node.name, cause,
-      fmt::format("Upgrade the cluster to {} first, or stop all nodes and upgrade them together. "
-                  "Remove any max-cluster-version below {}",
-                  state::kOldestLiveRelease, state::kOldestLiveVersion));
 }
 
 cluster::Findings check_waits(const leader::Leader& leader) {
@@ -283,11 +267,10 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
       facts.server_placements[name] = {peer.datacenter, peer.is_witness, peer.leader_priority};
     }
     if (peer.is_alive() && peer.is_dkron4_server()) facts.dkron4_servers.insert(name);
-    if (peer.is_alive() && peer.program().is_outdated())
-      facts.reported.push_back(describe_outdated_node(peer));
     if (has_leader && !peer.is_server && peer.status == gossip::MemberStatus::Failed)
       facts.failed_agents.insert(name);
   }
+  add_findings(&facts.reported, services_.core.membership().outdated_nodes(services_.core.peers()));
   for (const store::FencedServer& server : services_.recovery.fenced_servers())
     facts.fenced_servers.push_back(server.name());
   return facts;

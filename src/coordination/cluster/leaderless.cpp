@@ -6,6 +6,7 @@
 #include "coordination/cluster/voters.h"
 #include "core/state/cluster/regions.h"
 #include "lib/base/log.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::cluster {
 namespace {
@@ -49,6 +50,25 @@ Finding explain_missing_voters(const Leaderless::Services& services, const Voter
                       cause +
                           ". This server reaches no other node, so it cannot tell whether they are "
                           "down or it is cut off from a working cluster");
+}
+
+// Gossip may show such a voter as alive or as gone, but Raft never hears from it.
+std::optional<Finding> explain_outdated_voters(const Leaderless::Services& services,
+                                               const raft::Status& status) {
+  const Findings outdated = services.outdated_nodes();
+  std::vector<std::string> names;
+  for (const raft::Server& server : status.configuration) {
+    if (server.is_voter && std::ranges::contains(outdated, server.node_name, &Finding::node))
+      names.push_back(server.node_name);
+  }
+  if (names.empty()) return std::nullopt;
+  return make_finding(
+      "voters_unreachable", "",
+      "no leader: this server has no quorum, and these voters run a release that is too old for "
+      "it: " +
+          joined(names),
+      "Upgrade them to this release, remove their max-cluster-version, and check `dkron status` "
+      "again. Do not recover the cluster");
 }
 
 Finding explain_distant_leader(const std::string& own_name, const raft::Status& status,
@@ -111,7 +131,10 @@ Finding Leaderless::finding() const {
                             ", and cannot tell whether quorum is lost there or the link is cut");
   }
   const Voters voters = count_voters(status, services_.peers, name);
-  if (!voters.have_majority()) return explain_missing_voters(services_, voters);
+  if (!voters.have_majority()) {
+    const std::optional<Finding> outdated = explain_outdated_voters(services_, status);
+    return outdated ? *outdated : explain_missing_voters(services_, voters);
+  }
   // For a moment after a leader has failed, the others still follow it.
   const bool is_lasting = since_ && services_.clock.steady() - *since_ > kElectionLimit;
   if (const auto follower =

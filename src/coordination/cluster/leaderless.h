@@ -46,6 +46,7 @@ class Leaderless {
     };
     // Another server that has a leader; may be null.
     std::function<std::optional<Follower>()> find_follower{};
+    std::function<Findings()> outdated_nodes = [] { return Findings(); };
   };
   explicit Leaderless(Services services);
 

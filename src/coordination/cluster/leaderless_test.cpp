@@ -21,9 +21,28 @@ class LeaderlessTest : public testing::Test {
   PeerTable peers_{clock_, "global"};
   FakeGroup group_;
   std::vector<std::string> told_;
-  Leaderless leaderless_{{loop_, clock_, group_, peers_, "s1",
-                          [this](std::string why) { told_.push_back(std::move(why)); }}};
+  Findings outdated_;
+  Leaderless leaderless_{
+      {.loop = loop_,
+       .clock = clock_,
+       .raft = group_,
+       .peers = peers_,
+       .own_name = "s1",
+       .on_lasting = [this](std::string why) { told_.push_back(std::move(why)); },
+       .outdated_nodes = [this] { return outdated_; }}};
 };
+
+TEST_F(LeaderlessTest, missing_voters_that_are_too_old_are_to_be_upgraded_and_not_recovered) {
+  know_group();
+  peers_.apply(member("agent"));
+  outdated_ = {make_finding("node_outdated", "agent", "")};
+  EXPECT_EQ(leaderless_.finding().code, "quorum_lost");
+  outdated_.push_back(make_finding("node_outdated", "s3", ""));
+  const Finding finding = leaderless_.finding();
+  EXPECT_EQ(finding.code, "voters_unreachable");
+  EXPECT_TRUE(finding.cause.ends_with("too old for it: s3")) << finding.cause;
+  EXPECT_TRUE(finding.next_step.starts_with("Upgrade them")) << finding.next_step;
+}
 
 TEST_F(LeaderlessTest, a_server_that_finds_no_leader_behind_its_start_tells_it_once) {
   know_group();

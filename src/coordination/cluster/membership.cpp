@@ -1,5 +1,7 @@
 #include "coordination/cluster/membership.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -73,6 +75,16 @@ Result<void> check_server_version(const std::string& name, const gossip::Tags& t
               "server \"" + name + "\" supports only cluster version " +
                   std::to_string(max_version_of(tags)) + ", but the cluster is at version " +
                   std::to_string(committed) + ". Upgrade it, or raise its max-cluster-version");
+}
+
+Finding describe_outdated(const std::string& name, const gossip::Tags& tags,
+                          state::ClusterVersion required) {
+  const bool is_server = tag_of(tags, "server") == "true";
+  return make_finding(
+      "node_outdated", name,
+      fmt::format("{} {} supports only cluster version {}, but {} is required, so {}",
+                  is_server ? "server" : "agent", name, max_version_of(tags), required,
+                  is_server ? "it cannot take part in the cluster" : "it gets no new runs"));
 }
 
 void log_server(gossip::MemberEvent::Type type, const std::string& name, const gossip::Tags& tags) {
@@ -167,7 +179,7 @@ Result<gossip::Standing> Membership::accept(const std::string& name, const gossi
   if (checked && name != own_name_) {
     if (auto fits = check_server_version(name, tags, handlers_.cluster_version()); !fits) {
       remember_refused(name, tags, fits.error(),
-                       "agent: Rejected server: too old for the cluster version");
+                       "agent: Rejected server: too old for the cluster version", true);
       return fail(fits.error());
     }
   }
@@ -187,7 +199,7 @@ Result<gossip::Standing> Membership::accept(const std::string& name, const gossi
 }
 
 void Membership::remember_refused(const std::string& name, const gossip::Tags& tags,
-                                  const Error& reason, const char* log_message) {
+                                  const Error& reason, const char* log_message, bool is_outdated) {
   const Duration now = clock_.steady();
   std::erase_if(refused_, [now](const auto& r) { return now - r.second.seen > kRefusedMemory; });
   const bool is_new = !refused_.contains(name);
@@ -198,6 +210,7 @@ void Membership::remember_refused(const std::string& name, const gossip::Tags& t
   refused.member.status = 0;
   refused.member.refused = reason.message;
   refused.seen = now;
+  refused.is_outdated = is_outdated;
   if (!is_new && now - refused.logged < kRefusedLogPause) return;
   refused.logged = now;
   log::error(log_message, {{"member", name}, {"reason", reason}});
@@ -216,6 +229,19 @@ std::vector<model::Member> Membership::refused() const {
     if (clock_.steady() - refused.seen <= kRefusedMemory) rows.push_back(refused.member);
   }
   return rows;
+}
+
+Findings Membership::outdated_nodes(const PeerTable& peers) const {
+  Findings found;
+  for (const auto& [name, peer] : peers.all()) {
+    if (peer.is_alive() && peer.program().is_outdated())
+      found.push_back(describe_outdated(name, peer.tags, state::kOldestLiveVersion));
+  }
+  for (const auto& [name, refused] : refused_) {
+    if (refused.is_outdated && clock_.steady() - refused.seen <= kRefusedMemory)
+      found.push_back(describe_outdated(name, refused.member.tags, handlers_.cluster_version()));
+  }
+  return found;
 }
 
 std::vector<raft::Server> Membership::refused_servers() const {

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/cluster/health/finding.h"
 #include "coordination/cluster/member_memory.h"
 #include "coordination/cluster/peer_table.h"
 #include "coordination/cluster/stop.h"
@@ -70,6 +71,8 @@ class Membership {
   std::vector<model::Member> members();    // By name; refused ones behind the others.
   std::vector<model::Member> refused() const;
   std::vector<raft::Server> refused_servers() const;  // Those with an RPC address.
+  // Live nodes below the version floor, and servers that were refused for their version.
+  Findings outdated_nodes(const PeerTable& peers) const;
   model::GossipStatus status();
   Result<> set_tags(gossip::Tags tags);
   // Asks all members; refused when nothing is encrypted.
@@ -92,12 +95,13 @@ class Membership {
     model::Member member;
     Duration seen{};
     Duration logged{};
+    bool is_outdated = false;
   };
   Membership(const Clock& clock, Handlers handlers);
   void on_event(const gossip::MemberEvent& event);
   Result<gossip::Standing> accept(const std::string& name, const gossip::Tags& tags);
   void remember_refused(const std::string& name, const gossip::Tags& tags, const Error& reason,
-                        const char* log_message);
+                        const char* log_message, bool is_outdated = false);
 
   const Clock& clock_;
   Handlers handlers_;

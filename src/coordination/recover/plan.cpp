@@ -328,7 +328,7 @@ json::object to_object(const Plan& plan) {
 
 std::string id_of(const Plan& plan) {
   std::string content = json::serialize(to_object(plan));
-  // An earlier release then refuses the plan, instead of applying it without the backup.
+  // A plan that applies a newer backup holds only for that backup's history.
   if (plan.continuous_backup.is_newer()) content += std::to_string(plan.continuous_backup.history);
   char text[17];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(checksum64(content)));

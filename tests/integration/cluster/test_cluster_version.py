@@ -60,6 +60,8 @@ class ClusterVersion(ClusterTest):
         self.assertIn(f"supports only cluster version {FLOOR}, but the cluster is at version {HIGHEST}", reason)
         old.wait_log(f"supports only cluster version {FLOOR}")
         self.assertEqual(set(leader.peers()), {"server1"})
+        findings = leader.get("/v1/cluster/health")["findings"]
+        self.assertEqual([one["node"] for one in findings if one["code"] == "node_outdated"], ["old"])
         eventually(lambda: "worker" in leader.members(), "the agent joins")
         leader.set_job("old-enough", tags={"kind": "worker"})
         leader.run("old-enough")

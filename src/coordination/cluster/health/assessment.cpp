@@ -22,12 +22,17 @@ ServerHealth assess_server(const model::RaftServer& peer, Findings* findings) {
   };
   if (peer.is_voter && peer.silent_for > kServerSilenceLimit)
     findings->push_back(silent_server(peer.id));
+  // Raft refuses such a server, even while gossip still shows it as alive.
+  const bool is_outdated = has_finding(*findings, "node_outdated", peer.id);
+  if (is_outdated && server.status == "alive") server.status = "unreachable";
   if (server.status != "alive") {
     drop("node_unreachable");
     drop("voter_stuck");
     if (peer.is_voter) {
-      findings->push_back(make_finding("voter_down", peer.id,
-                                       "voter " + peer.id + " is down (" + server.status + ")"));
+      findings->push_back(make_finding(
+          "voter_down", peer.id,
+          "voter " + peer.id + " is down (" + (is_outdated ? "too old" : server.status) + ")",
+          is_outdated ? KnownCode("node_outdated").kind.next_step : ""));
     }
   } else if (has_finding(*findings, "node_unreachable", peer.id)) {
     drop("voter_stuck");

@@ -72,7 +72,7 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
     {"secrets_undecryptable", Severity::Degraded, "A server cannot decrypt the secrets",
      "See `dkron secret list`, add the missing key to its secrets-key-file, and send it SIGHUP"},
     {"node_outdated", Severity::Degraded, "A node runs a release that is too old",
-     "Upgrade it, and remove its max-cluster-version"},
+     "Upgrade it to this release, and remove its max-cluster-version"},
     {"jobs_without_node", Severity::Degraded, "Jobs have no node to run on",
      "Start or undrain their nodes, correct their tags, or disable them"},
     {"scheduler_behind", Severity::Degraded, "Due jobs are waiting to be launched",
