@@ -115,6 +115,12 @@ class Scheduled(ClusterTest):
         self.assertEqual(health(leader)["status"], "degraded")
         follower.wait_log(r"failed drill.*\.base")
 
+    @cases.takes(30)
+    def test_drills_that_cannot_be_recorded_are_overdue(self):
+        cluster = self.cluster(servers=2, arguments=["--drill-interval=1s", "--snapshot-interval=1h"]).start()
+        cluster["server2"].kill()
+        eventually(lambda: "drill_overdue" in findings(cluster["server1"]), "the finding")
+
 
 if __name__ == "__main__":
     cases.main()

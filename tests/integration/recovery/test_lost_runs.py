@@ -4,7 +4,7 @@ import time
 
 import cases
 from cluster import ClusterTest
-from harness import eventually
+from harness import SET_UP_S, eventually
 from test_recovery import recover_alone
 
 
@@ -16,7 +16,7 @@ class RunsOfLostServers(ClusterTest):
         leader = cluster.wait_leader()
         survivor = cluster.followers()[0]
         traces = {name: cluster.directory / name for name in ("short", "long")}
-        due = time.time() + 4
+        due = time.time() + SET_UP_S
         at = time.strftime("@at %Y-%m-%dT%H:%M:%SZ", time.gmtime(due))
         wait = f"while ! [ -e {cluster.directory}/end ]; do sleep 0.1; done"
         for name, then in (("short", "true"), ("long", wait)):

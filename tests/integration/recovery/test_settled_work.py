@@ -7,7 +7,7 @@ import time
 import cases
 from cluster import ClusterTest, start_together
 from fencing import job_names, wait_fenced, wait_no_leader
-from harness import eventually, run_dkron
+from harness import SET_UP_S, eventually, run_dkron
 from owed_jobs import Work, stamp
 from sites import Sites, cli, region_status
 
@@ -50,7 +50,7 @@ class Takeover(ClusterTest):
 
     @cases.takes(20)
     def test_a_pipeline_that_the_old_site_finished_is_listed_once_and_not_owed(self):
-        due = int(time.time()) + 7
+        due = int(time.time()) + SET_UP_S
         self.add_pipeline(due)
         self.cut()
         self.assertLess(time.time(), due, "the standby may know of the run")
@@ -67,7 +67,7 @@ class Takeover(ClusterTest):
 
     @cases.takes(20)
     def test_a_child_that_had_not_run_is_owed_and_gets_its_values(self):
-        due = int(time.time()) + 7
+        due = int(time.time()) + SET_UP_S
         self.add_pipeline(due)
         self.cut()
         self.assertLess(time.time(), due, "the standby may know of the run")
@@ -83,7 +83,7 @@ class Takeover(ClusterTest):
 
     @cases.takes(25)
     def test_a_returning_node_does_not_continue_a_time_that_was_finished(self):
-        due = int(time.time()) + 7
+        due = int(time.time()) + SET_UP_S
         self.add_pipeline(due)
         self.work.add(self.east, "rollback", parent_job="export", on_parent="failure", **NODE)
         self.work.fail("export")
@@ -218,7 +218,7 @@ class LostQuorum(ClusterTest):
         work.fail("load")
         work.add(survivor, "load", schedule=f"@at {stamp(time.time() + 2)}", retries=1, retry={"delay": "1h"})
         eventually(lambda: survivor.get("/v1/jobs/load")["error_count"], "the first attempt has failed")
-        due = int(time.time()) + 4
+        due = int(time.time()) + SET_UP_S
         work.add(survivor, "bill", schedule=f"@at {stamp(due)}", missed_runs={"policy": "skip"})
         work.add(survivor, "late", schedule=f"@after {stamp(due)} <PT1H")
         eventually(lambda: "late" in job_names(survivor, consistent=False), "the survivor has the job")

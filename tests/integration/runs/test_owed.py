@@ -10,7 +10,7 @@ import time
 
 import cases
 from cluster import ClusterTest, start_together
-from harness import BINARY, eventually, parse_time, run_dkron, soon
+from harness import BINARY, SET_UP_S, eventually, parse_time, run_dkron, soon
 from owed_jobs import stamp
 from owed_server import DAILY, OwedTest, day
 from secured import Secured
@@ -395,7 +395,7 @@ class Owed(OwedTest):
         self.restore_and_resume(lambda: None, *release, "--resume", asking_command=release)
 
     def test_a_restored_timer_that_has_passed_is_owed_even_if_the_job_exists(self):
-        due = int(time.time()) + 4
+        due = int(time.time()) + SET_UP_S
         edits = {"moved": {"schedule": f"@at {stamp(due + 86400)}"},
                  "disabled": {"schedule": f"@at {stamp(due)}", "disabled": True}}
         for name in edits:

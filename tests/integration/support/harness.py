@@ -29,6 +29,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 BINARY = os.environ.get("DKRON_BINARY", str(ROOT / "build/release/dkron"))
 ZERO_TIME = "0001-01-01T00:00:00Z"
 DEADLINE_S = 60  # Far above what is needed, also on a machine that does much else.
+SET_UP_S = 12  # From now to a scheduled time that must not come before a few calls or kills have ended.
 SEED = int(os.environ.get("SEED") or 1)  # Of every random choice in a test. `./dev soak` sets a new one.
 IS_SOAK = os.environ.get("DKRON_SOAK") == "1"
 IS_SANITIZED = sanitizers.is_sanitized(BINARY)
