@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import pathlib
+import shutil
 from collections.abc import Callable, Iterable
 
 from catalog import Job
@@ -15,6 +16,8 @@ from records import read_record, write_record
 VARIABLES = ("PATH", "SEED", "ROUNDS", "DKRON_", "GTEST_", "TEST_")
 # It changes with the version of any library or tool of the system.
 INSTALLED_PACKAGES = pathlib.Path("/var/lib/dpkg/status")
+# These need not come from a Debian package.
+TOOLS = ("node", "python3", "g++", "cmake")
 
 
 class Passes:
@@ -34,7 +37,8 @@ class Passes:
         self.keys: dict[str, str] = {}
         self.hashes: dict[pathlib.Path, str] = {}
         self.machine = [os.getuid(), sorted(item for item in os.environ.items() if item[0].startswith(VARIABLES)),
-                        INSTALLED_PACKAGES.exists() and self.hash_file(INSTALLED_PACKAGES)]
+                        INSTALLED_PACKAGES.exists() and self.hash_file(INSTALLED_PACKAGES),
+                        [os.stat(path).st_mtime_ns for path in map(shutil.which, TOOLS) if path]]
 
     def has_passed(self, job: Job) -> bool:
         """Call it when the test's targets are built, and before the test starts."""
