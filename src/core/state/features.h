@@ -38,6 +38,9 @@ inline constexpr ClusterVersion kOldestLiveVersion = 11;
 // The highest version that this build supports.
 inline constexpr ClusterVersion kMaxClusterVersion = 12;
 
+// The leader settles a job's defaults, and no work is dropped or repeated by default.
+inline constexpr ClusterVersion kSafeDefaultsVersion = 12;
+
 // The rest are only for reading stored logs.
 // Runs wait for slots, and the pause of a recovery also stops retries and dependent jobs.
 inline constexpr ClusterVersion kSlotsVersion = 9;
