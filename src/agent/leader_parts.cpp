@@ -27,6 +27,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .index = replica.index(),
       .raft = replica.raft(),
       .cluster_version = [&replica] { return replica.cluster_version(); },
+      .version_of_all_servers = [&gate = services.version_gate] { return gate.supported_by_all(); },
       .propose =
           [&replica, &instruments = services.instruments, &guard = services.epoch_guard](
               auto commands, raft::ProposeCallback done, bool linger) {

@@ -91,6 +91,10 @@ constexpr Generator kGenerators[] = {
     {"disabled", 15, [](Draw& d) { d.job.disabled = true; }},
     {"ephemeral", 20, [](Draw& d) { d.job.ephemeral = true; }},
     {"tags", 1, [](Draw& d) { d.job.tags = random_tags(d); }},
+    {"nodes", 4,
+     [](Draw& d) {
+       if (!model::count_in_tags(d.job)) d.job.nodes = d.pick({"1", "2", "all"});
+     }},
     {"pool", 3, [](Draw& d) { d.job.pool = d.pick({"small", "paced"}); }},
     {"priority", 4, [](Draw& d) { d.job.priority = d.count(3); }},
     {"placement", 4,

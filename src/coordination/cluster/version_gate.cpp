@@ -39,6 +39,13 @@ std::vector<model::NodeVersion> VersionGate::deciding_servers() const {
   return servers;
 }
 
+state::ClusterVersion VersionGate::supported_by_all() const {
+  state::ClusterVersion lowest = state::kMaxClusterVersion;
+  for (const model::NodeVersion& server : deciding_servers())
+    lowest = std::min(lowest, server.is_alive ? server.max_cluster_version : 0);
+  return lowest;
+}
+
 Result<void> VersionGate::check(const state::Requirement& requirement) const {
   if (requirement.is_met_at(committed())) return {};
   return check_cluster_version(requirement,

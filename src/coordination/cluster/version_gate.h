@@ -27,6 +27,9 @@ class VersionGate {
   // servers that the leader is about to add.
   std::vector<model::NodeVersion> deciding_servers() const;
 
+  // The highest version that all of them support; 0 while one of them is down.
+  state::ClusterVersion supported_by_all() const;
+
   // Conflict names the servers to upgrade. Unavailable: the leader is about to raise the version.
   Result<void> check(const state::Requirement& requirement) const;
 

@@ -25,16 +25,9 @@ state::ClusterVersion VersionKeeper::required_to_join() const {
   return std::max(services_.gate.committed(), proposed_);
 }
 
-state::ClusterVersion VersionKeeper::supported_by_all() const {
-  state::ClusterVersion lowest = state::kMaxClusterVersion;
-  for (const model::NodeVersion& server : services_.gate.deciding_servers())
-    lowest = std::min(lowest, server.is_alive ? server.max_cluster_version : 0);
-  return lowest;
-}
-
 void VersionKeeper::check() {
   if (services_.gate.committed() >= state::kMaxClusterVersion) return;
-  const state::ClusterVersion target = supported_by_all();
+  const state::ClusterVersion target = services_.gate.supported_by_all();
   if (target <= services_.gate.committed()) return check_later();
   unconfirmed_ = 1;
   for (const model::NodeVersion& server : services_.gate.deciding_servers()) {
@@ -53,7 +46,8 @@ void VersionKeeper::check() {
 void VersionKeeper::on_confirmation(state::ClusterVersion target, bool is_confirmed) {
   if (!is_confirmed) return check_later();
   if (--unconfirmed_ > 0) return;
-  if (supported_by_all() < target) return check_later();  // An older server has appeared.
+  // An older server may have appeared.
+  if (services_.gate.supported_by_all() < target) return check_later();
   const state::ClusterVersion before = std::exchange(proposed_, target);
   store::SetClusterVersionCommand command;
   command.set_version(target);

@@ -38,7 +38,6 @@ class VersionKeeper {
   state::ClusterVersion required_to_join() const;
 
  private:
-  state::ClusterVersion supported_by_all() const;
   void check();
   void on_confirmation(state::ClusterVersion target, bool is_confirmed);
   void check_later();

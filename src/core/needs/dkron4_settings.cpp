@@ -162,7 +162,7 @@ struct ExecutorRule {
 
 constexpr auto kExecutorRules = std::to_array<ExecutorRule>({
     {"shell", translate_shell,
-     "command shell strict env cwd su payload timeout mem_limit success_codes", "",
+     "command shell pipefail strict env cwd su payload timeout mem_limit success_codes", "",
      "kill_grace output=merged kill_children=false"},
     {"http", translate_http,
      "method url expectCode expectBody headers body bodyBase64 username password signingSecret "

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/needs/dkron4_settings.h"
+#include "core/needs/former_defaults.h"
 #include "extensions/executor/config_text.h"
 #include "lib/base/text/go_text.h"
 
@@ -159,6 +160,7 @@ Needs of_run(const model::Job& job, const RunTraits& run) {
   if (has_environment(job)) add_variable_needs(job, config, run, &needs);
   add_needs_of_kind(job, config, run, &needs);
   add_option_needs(job, &needs);
+  add_default_needs(job, config, &needs);
   return needs;
 }
 

@@ -126,7 +126,7 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
   const needs::Needs needs = needs::of_run(next->job, {needs::RunTraits::Time::Past});
   for (const Instant time : next->times) {
     if (services_.nodes.waiting() + proposed_runs_ + runs >= kWaitingRunsLimit) break;
-    const auto targets = services_.nodes.select(next->job, next->job.tags, needs);
+    const auto targets = services_.nodes.select_for(next->job, needs);
     if (targets.empty() && next->backfill.request().from_step().empty()) break;
     store::BackfillRunCommand command;
     command.set_uid(uid);

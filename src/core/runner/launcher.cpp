@@ -388,7 +388,7 @@ std::optional<DueWait> Launcher::add_steps(const state::JobSummary& summary, con
   Admission::Targets targets;
   using Time = needs::RunTraits::Time;
   const needs::Needs needs = last.late ? needs::of_run(*planned.job, {Time::Late}) : planned.needs;
-  if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags, needs);
+  if (last.is_launch) targets = services_.nodes.select_for(*planned.job, needs);
   const bool is_paced = !summary.has_pool && !is_skipped;  // A pool sets its own pace.
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)); node && is_paced)
     return DueWait{.full_node = node, .targets = targets.size()};
@@ -450,7 +450,7 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};
   const auto has_node = [&] {
-    return !services_.nodes.select(job, job.tags, planned.needs).empty();
+    return !services_.nodes.select_for(job, planned.needs).empty();
   };
   auto steps = job.node_wait() == Duration(0)
                    ? std::optional(scheduler::plan(input))

@@ -50,7 +50,7 @@ void add_nodes(Nodes& nodes, Random& random, const model::Job& job, const needs:
 template <class Command>
 void add_nodes(Nodes& nodes, Random& random, const model::Job& job, const needs::Needs& needs,
                Command* command) {
-  add_nodes(nodes, random, job, needs, nodes.select(job, job.tags, needs), command);
+  add_nodes(nodes, random, job, needs, nodes.select_for(job, needs), command);
 }
 
 }  // namespace dkron::runner

@@ -20,8 +20,7 @@ bool has_node_window(const state::JobIndex& index, const state::AttemptOpened& a
 bool may_wait_for_node(const Services& services, const state::AttemptOpened& attempt) {
   const model::Job& job = *attempt.job;
   return has_node_window(services.index, attempt) &&
-         services.nodes.select(job, job.tags, needs::of_run(job, needs::traits_of(attempt)))
-             .empty();
+         services.nodes.select_for(job, needs::of_run(job, needs::traits_of(attempt))).empty();
 }
 
 model::MissedRuns missed_runs_with_wait(model::MissedRuns missed, Duration wait) {

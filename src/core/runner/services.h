@@ -45,6 +45,11 @@ class Nodes {
   virtual std::vector<state::RunTarget> select(const model::Job& job,
                                                const std::optional<model::StringMap>& tags,
                                                const needs::Needs& needs) = 0;
+  // The same with the job's own tags and number of nodes.
+  std::vector<state::RunTarget> select_for(const model::Job& job, const needs::Needs& needs) {
+    std::optional<model::StringMap> copy;
+    return select(job, model::counted_tags(job, &copy), needs);
+  }
   virtual bool is_alive(const std::string& node) const = 0;
   // select() leaves out drained nodes. Those of a standby region count as drained.
   virtual bool is_drained(const std::string& /*node*/) const { return false; }
@@ -88,6 +93,10 @@ struct Services {
   state::DefinitionCache* definitions = nullptr;  // The state machine's. It only saves time.
   // Runs that have waited do not start meanwhile, because the outage counts against their deadline.
   std::function<bool()> is_outage_unrecorded = [] { return false; };
+  // The value of Job::dropped_setting. Any thread.
+  std::function<std::string(const model::Job&)> describe_dropped = [](const model::Job&) {
+    return std::string();
+  };
   // Copies of these services share it.
   std::shared_ptr<NodeWaitLog> node_waits = std::make_shared<NodeWaitLog>();
 };

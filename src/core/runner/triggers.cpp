@@ -237,7 +237,7 @@ bool Triggers::lacks_node(const Pending& trigger) const {
   // A rival may have finished by the time there is a node.
   const bool may_run = trigger.verdict.action != Action::Skip ||
                        trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
-  return may_run && services_.nodes.select(*trigger.job, trigger.job->tags, trigger.needs).empty();
+  return may_run && services_.nodes.select_for(*trigger.job, trigger.needs).empty();
 }
 
 // After an outage, nodes return later than the leader. Work that was due before the election waits

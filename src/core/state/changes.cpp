@@ -60,6 +60,8 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->has_parent = !model::parents_of(definition).empty();
   summary->has_processors = definition.processors_size() > 0;
   summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
+  summary->has_former_defaults = !definition.has_version12_defaults();
+  summary->drops_setting = !definition.dropped_setting().empty();
   summary->has_pool = !definition.pool().empty();
   summary->is_one_off = has_fixed_times(definition);
   summary->lane = lane_of(definition);

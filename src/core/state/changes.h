@@ -52,6 +52,8 @@ struct JobFlags {
   bool has_missed_deadline : 1 = false;
   bool is_held : 1 = false;
   bool has_processors : 1 = false;
+  bool has_former_defaults : 1 = false;
+  bool drops_setting : 1 = false;  // See Job::dropped_setting.
   bool has_webhook : 1 = false;  // Of its own, see notify/notifications.h.
   bool is_running : 1 = false;   // A run is in progress, or waits for its retry.
   bool owes : 1 = false;         // See owed/owed_rows.h.

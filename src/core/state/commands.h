@@ -46,6 +46,7 @@ enum class Kind : std::uint16_t {
   DeleteCalendar = 26,
   Transaction = 30,
   SetClusterVersion = 31,
+  AdoptDefaults = 120,
   PauseScheduler = 32,
   ResumeScheduler = 33,
   SetNodeDrain = 34,

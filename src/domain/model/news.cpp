@@ -84,11 +84,12 @@ bool wants(const Job& job, News news) {
   if (news == News::DeadlineAtRisk) return names(job, news) || !names(job, News::DeadlineMissed);
   if (news == News::DeadlineMissed) return names(job, news) || !names(job, News::DeadlineAtRisk);
   if (!job.notify_on.empty()) return names(job, news);
-  if (news != News::Success && news != News::Failure) return false;
+  const bool is_missed = news == News::Missed && !job.has_former_defaults;
+  if (news != News::Success && news != News::Failure && !is_missed) return false;
   if (!job.metadata) return true;
   const auto found = job.metadata->find("notify");
   if (found == job.metadata->end()) return true;
-  return found->second == "failure" ? news == News::Failure : found->second != "none";
+  return found->second == "failure" ? news != News::Success : found->second != "none";
 }
 
 Result<void> validate_news(const Job& job) {

@@ -10,7 +10,8 @@ namespace {
 bool has_same_times(const Job& a, const Job& b) {
   return a.name == b.name && a.has_same_schedule(b) && a.timezone == b.timezone &&
          a.dst_policy == b.dst_policy && a.jitter == b.jitter && a.days == b.days &&
-         a.on_closed == b.on_closed;
+         a.on_closed == b.on_closed && a.cluster_timezone == b.cluster_timezone &&
+         a.has_former_defaults == b.has_former_defaults;
 }
 
 }  // namespace

@@ -69,6 +69,7 @@ struct RunContext {
   // Replaces `spool_path` for an executor that returns its output, and so rarely needs the path.
   // Any thread may call it.
   std::function<Path()> make_spool_path{};
+  bool has_former_defaults = false;  // See model/jobs/job_defaults.h.
 };
 
 struct RunResult {

@@ -63,6 +63,14 @@ struct Capabilities {
   bool returns_output = false;
 };
 
+// A part of a job's settings that its runs provably leave out.
+struct Dropped {
+  std::string setting;
+  std::string text;  // What is lost, and how to fix it. It quotes nothing that may be a secret.
+  bool is_command = false;  // The run then fails before it starts.
+  friend bool operator==(const Dropped&, const Dropped&) = default;
+};
+
 struct Descriptor {
   template <class Input>
   using Check = std::function<Result<void>(const Input&)>;
@@ -81,16 +89,19 @@ struct Descriptor {
   // Rewrites settings into the forms that Dkron 4 understands.
   std::function<void(Config*)> simplify = [](Config*) {};
 
-  // True if the three checks below take time only in proportion to the size of the settings. They
+  // True if the four checks below take time only in proportion to the size of the settings. They
   // may then run on the main loop; see is_quick_to_check().
   std::function<bool(const Config&)> has_linear_checks = [](const Config&) { return false; };
   // A job that fails this check is rejected.
   Check<Config> validate = [](const Config&) { return Result<void>(); };
   // A job that fails this check is saved with a warning: Dkron 4 accepts it, but every run fails.
   Check<Config> check_plan = [](const Config&) { return Result<void>(); };
-  // Values that a run would drop, cut or read in a surprising way, each with a suggestion. What
-  // follows from `settings` is found by config_warnings(). Warnings are logged, so they must not
-  // quote anything that may be a secret.
+  // A job is rejected if it adds one of these. Those that follow from `settings` are in dropped.h.
+  std::function<std::vector<Dropped>(const Config&)> dropped = [](const Config&) {
+    return std::vector<Dropped>();
+  };
+  // Values that a run would read in a surprising way, each with a suggestion. Warnings are logged,
+  // so they must not quote anything that may be a secret.
   std::function<std::vector<std::string>(const Config&)> warnings = [](const Config&) {
     return std::vector<std::string>();
   };

@@ -23,6 +23,19 @@ struct TimeZone::Rules {
 
 namespace {
 
+const char* zone_directory() {
+  const char* variable = std::getenv("TZDIR");
+  return variable != nullptr && *variable != '\0' ? variable : "/usr/share/zoneinfo";
+}
+
+// The name or the path of the process's zone.
+std::string_view local_zone_source() {
+  const char* variable = std::getenv("TZ");
+  std::string_view name = variable != nullptr ? variable : "localtime";
+  if (name.starts_with(':')) name.remove_prefix(1);
+  return name == "localtime" ? "/etc/localtime" : name;
+}
+
 // All zones that the process has used, and the files that their rules came from.
 class ZoneCache {
  public:
@@ -63,9 +76,7 @@ class ZoneCache {
   };
 
   const TimeZone::Rules* find(std::string_view name, bool keeps_unknown) {
-    const char* variable = std::getenv("TZDIR");
-    const char* directory =
-        variable != nullptr && *variable != '\0' ? variable : "/usr/share/zoneinfo";
+    const char* directory = zone_directory();
     const std::lock_guard lock(mutex_);
     const auto [entry, is_new] = zones_.try_emplace(directory + (':' + ascii_lower(name)));
     Zone& zone = entry->second;
@@ -151,13 +162,21 @@ TimeZone::TimeZone() : name_("UTC") {
 }
 
 TimeZone TimeZone::local() {
-  const char* variable = std::getenv("TZ");
-  std::string_view name = variable != nullptr ? variable : "localtime";
-  if (name.starts_with(':')) name.remove_prefix(1);
   TimeZone zone;
   zone.name_ = "Local";
-  zone.rules_ = ZoneCache::instance().find_or_utc(name == "localtime" ? "/etc/localtime" : name);
+  zone.rules_ = ZoneCache::instance().find_or_utc(local_zone_source());
   return zone;
+}
+
+std::string TimeZone::portable_name() const {
+  const absl::TimeZone rules = unwrap(rules_);
+  absl::TimeZone::CivilTransition unused;
+  // UTC needs no file, which some hosts lack.
+  if (rules.At(absl::UnixEpoch()).offset == 0 && !rules.NextTransition(absl::UnixEpoch(), &unused))
+    return "UTC";
+  const std::string_view source = name_ == "Local" ? local_zone_source() : name_;
+  if (source.starts_with('/')) return name_zone_file(zone_directory(), source);
+  return load(source) ? std::string(source) : std::string();
 }
 
 TimeZone TimeZone::fixed(Duration offset) {

@@ -46,6 +46,8 @@ class TimeZone {
   static std::uint64_t refresh();
 
   const std::string& name() const { return name_; }
+  // The name under which another host can load this zone. Empty if it has none. It reads the disk.
+  std::string portable_name() const;
 
   struct Local {
     Civil civil;

@@ -198,4 +198,25 @@ std::optional<Path> find_zone_file(const Path& directory, std::string_view name)
   return std::nullopt;
 }
 
+std::string name_zone_file(const Path& directory, const Path& file) {
+  constexpr std::size_t kZoneFileLimitBytes = std::size_t{1} << 20;
+  const auto rules = read_file(file, kZoneFileLimitBytes);
+  if (!rules) return "";
+  // Equal zones have several names. One with a region, such as Europe/Berlin, is the most portable.
+  std::string best;
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(directory, error), end;
+       !error && entry != end; entry.increment(error)) {
+    std::error_code ignored;
+    if (entry->is_symlink(ignored) || entry->file_size(ignored) != rules->size()) continue;
+    const std::string name = entry->path().lexically_relative(directory).string();
+    if (name.starts_with("posix") || name.starts_with("right/") ||
+        read_file(entry->path(), kZoneFileLimitBytes).value_or("") != *rules)
+      continue;
+    if (best.empty() || std::pair(!name.contains('/'), name) < std::pair(!best.contains('/'), best))
+      best = name;
+  }
+  return best;
+}
+
 }  // namespace dkron

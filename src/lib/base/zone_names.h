@@ -15,4 +15,7 @@ namespace dkron {
 // the zone that it stands for.
 std::optional<Path> find_zone_file(const Path& directory, std::string_view name);
 
+// The name of the zone in `file`, which may be a link or a copy. Empty if the database lacks it.
+std::string name_zone_file(const Path& directory, const Path& file);
+
 }  // namespace dkron

@@ -24,11 +24,13 @@ std::unexpected<Error> not_runnable(const std::string& name, std::string_view re
 
 }  // namespace
 
-Result<std::string> find_program(const std::string& name) {
+Result<std::string> find_program(const std::string& name, const std::string& search_first) {
   if (name.empty()) return fail(ErrorCode::InvalidArgument, "exec: no command");
   if (name.find('/') != std::string::npos) return name;
   const char* variable = std::getenv("PATH");
-  std::string_view rest = variable == nullptr ? "" : variable;
+  const std::string directories =
+      search_first + (search_first.empty() ? "" : ":") + (variable == nullptr ? "" : variable);
+  std::string_view rest = directories;
   std::vector<std::string> rejected;
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find(':'), rest.size());

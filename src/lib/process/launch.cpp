@@ -69,7 +69,7 @@ Launcher::Launcher(std::optional<rlimit> open_files) : open_files_(open_files) {
 
 Result<Prepared> prepare(Command command) {
   DK_ASSERT(!command.argv.empty());
-  auto path = find_program(command.argv.front());
+  auto path = find_program(command.argv.front(), command.search_path);
   if (!path) return fail(path.error());
   Prepared prepared;
   if (!command.user.empty()) {

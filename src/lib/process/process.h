@@ -43,6 +43,7 @@ struct Command {
   Duration shutdown_grace{0};                // Between SIGTERM and SIGKILL, see Interrupter
   std::string job_directory{};  // Replaces the agent's as the base of `working_directory`
   bool keeps_streams = false;   // Each stream also goes to its own file, see stream_path()
+  std::string search_path{};    // Searched for argv[0] before the PATH of this process
 };
 
 struct ExitStatus {
@@ -112,7 +113,7 @@ class Spawner {
 
 // The absolute path of a program by the PATH of this process; a name with a slash is returned as it
 // is.
-Result<std::string> find_program(const std::string& name);
+Result<std::string> find_program(const std::string& name, const std::string& search_first = "");
 
 // Takes up a process that an earlier Spawner has started. `ended` is called once, with nothing when
 // how it ended was written down nowhere. Null when the process is gone: read_exit() may know more.

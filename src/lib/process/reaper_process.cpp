@@ -82,6 +82,7 @@ Command to_command(reaper::Start* start) {
     command.environment.push_back(std::move(entry));
   command.working_directory = std::move(*start->mutable_working_directory());
   command.job_directory = std::move(*start->mutable_job_directory());
+  command.search_path = std::move(*start->mutable_search_path());
   command.user = std::move(*start->mutable_user());
   command.input = std::move(*start->mutable_input());
   command.output_path = start->output_path();

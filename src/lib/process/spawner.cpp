@@ -40,6 +40,7 @@ void fill(Command command, reaper::Start* start) {
   for (std::string& entry : command.environment) start->add_environment(std::move(entry));
   start->set_working_directory(std::move(command.working_directory));
   start->set_job_directory(std::move(command.job_directory));
+  start->set_search_path(std::move(command.search_path));
   start->set_user(std::move(command.user));
   start->set_input(std::move(command.input));
   start->set_output_path(command.output_path.string());

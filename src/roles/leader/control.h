@@ -24,6 +24,7 @@
 #include "domain/model/jobs/job_review.h"
 #include "extensions/executor/registry.h"
 #include "lib/base/run_on_worker.h"
+#include "roles/leader/jobs/admit_job.h"
 #include "roles/leader/jobs/link_pacer.h"
 #include "roles/leader/restorer.h"
 #include "roles/leader/run_waiters.h"
@@ -124,16 +125,18 @@ class LeaderControl final : public state::Control {
   void validate_all(Jobs jobs, state::OnDone done);  // On a worker if that may take long.
   void save_valid(state::SaveJob request, state::OnJob done);
   void restore_valid(Jobs jobs, const state::WriteOptions& options, state::OnDone done);
-  void propose_job(state::SaveJob request, state::OnJob done);
+  void propose_job(state::SaveJob request, model::JobOrigin origin, state::OnJob done);
   struct Commands {
     std::vector<raft::Command> list{};
     std::size_t links = 0;  // See LinkPacer.
   };
   using OnCommands = std::function<void(Result<Commands>)>;
   // `by`: see state::WriteOptions.
-  void make_set_commands(Jobs jobs, bool is_restore, const std::string& by, OnCommands callback);
-  Result<raft::Command> make_set_command(const model::SharedJob& job, const model::Job* stored,
-                                         bool is_restore, const std::string& by) const;
+  void make_set_commands(Jobs jobs, model::JobOrigin origin, bool is_restore, const std::string& by,
+                         OnCommands callback);
+  static Result<raft::Command> make_set_command(const AdmissionRules& rules,
+                                                const model::SharedJob& job,
+                                                const model::Job* stored, const std::string& by);
   struct Submission {
     state::Write write;
     state::OnWritten done;
@@ -165,6 +168,7 @@ class LeaderControl final : public state::Control {
   void propose_for_job(raft::Command command, const std::string& name, state::OnJob done);
 
   Services services_;
+  model::ClusterDefaults defaults_;  // They no longer change once the time zone is stored.
   Restorer restorer_;
   LinkPacer pacer_{services_.runner.clock};
   bool is_stopping_ = false;

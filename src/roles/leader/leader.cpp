@@ -5,6 +5,7 @@
 
 #include "core/runner/node_waits.h"
 #include "core/state/cluster/regions.h"
+#include "extensions/executor/dropped.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
 #include "roles/leader/executor_need.h"
@@ -26,7 +27,8 @@ Leader::Leader(Services services)
                        services_.random,
                        services_.counters,
                        services_.definitions,
-                       [this] { return is_outage_unrecorded_ && is_outage_unrecorded_(); }},
+                       [this] { return is_outage_unrecorded_ && is_outage_unrecorded_(); },
+                       std::bind_front(executor::describe_dropped, std::cref(services_.executors))},
       engine_(runner_services_, {.launch = services_.launch_options}),
       recall_({runner_services_, services_.own_server, services_.peers, services_.client,
                engine_.launcher(), engine_.runner()}),
@@ -35,7 +37,8 @@ Leader::Leader(Services services)
       lost_runs_(runner_services_, services_.peers, services_.client),
       office_({services_.raft, runner_services_, engine_, services_.cluster_version,
                [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
-               std::bind_front(&RunRecall::start, &recall_), services_.on_elected}),
+               std::bind_front(&RunRecall::start, &recall_), services_.on_elected,
+               services_.version_of_all_servers}),
       control_({runner_services_, engine_.groups(), services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor,

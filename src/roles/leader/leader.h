@@ -61,7 +61,8 @@ class Leader {
     store::Store& store;
     const state::JobIndex& index;
     raft::Node& raft;
-    std::function<state::ClusterVersion()> cluster_version;  // The committed one.
+    std::function<state::ClusterVersion()> cluster_version;           // The committed one.
+    std::function<state::ClusterVersion()> version_of_all_servers{};  // See Office.
     decltype(runner::Services::propose) propose;
 
     const cluster::PeerTable& peers;

@@ -52,6 +52,10 @@ void Office::reach_version_floor() {
   if (services_.cluster_version() >= state::kOldestLiveVersion) return take_over_work();
   store::SetClusterVersionCommand command;
   command.set_version(state::kOldestLiveVersion);
+  // Even the first job of a new cluster must get the current defaults.
+  const state::JobIndex& index = services_.runner.index;
+  if (services_.version_of_all_servers && index.size() == 0 && !index.is_loading())
+    command.set_version(std::max(command.version(), services_.version_of_all_servers()));
   services_.runner.propose(
       {state::make_command(state::Kind::SetClusterVersion, command)},
       tenure_.guard([this](const Result<std::vector<raft::Outcome>>& outcomes) {

@@ -39,6 +39,8 @@ class Office {
     // What nodes know and the state does not (run_recall.h).
     std::function<void(std::function<void(runner::Decided)>)> recall{};
     Task on_elected{};  // Before the new leader proposes anything.
+    // The highest cluster version that every server supports. Null: it is not known.
+    std::function<state::ClusterVersion()> version_of_all_servers{};
   };
   explicit Office(Services services) : services_(std::move(services)) {}
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/needs/dkron4_settings.h"
+#include "core/needs/former_defaults.h"
 #include "core/runner/admission.h"
 #include "domain/secrets/vault.h"
 #include "lib/base/assert.h"
@@ -106,6 +107,8 @@ void RemoteRuns::order(Attempt& attempt, bool is_reattach) {
     return tell_to_stop(attempt);
   }
   rpc::RunRequest request = make_run_request(attempt.opened, attempt.last, services_.identity());
+  if (program.is_dkron4 || program.version < state::kSafeDefaultsVersion)
+    needs::spell_out_executor_defaults(&request.job);
   if (program.is_dkron4) {
     services_.simplify(&request.job);
     needs::translate_for_dkron4(attempt.opened, &request.job);

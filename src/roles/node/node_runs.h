@@ -73,6 +73,7 @@ struct RunOrder {
   model::PipelineContextPtr pipeline{};
   std::map<std::string, std::string> outputs{};  // The job field.
   bool has_secrets = false;                      // Unlike the secrets, this is journaled.
+  bool has_former_defaults = false;
 
   bool has_children() const { return pipeline != nullptr && pipeline->has_children; }
 };

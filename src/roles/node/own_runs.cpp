@@ -99,6 +99,7 @@ void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets
   if (attempt.job->outputs) order.outputs = *attempt.job->outputs;
   order.max_run_time = attempt.job->max_run_time;
   order.is_confined = attempt.job->is_confined;
+  order.has_former_defaults = attempt.job->has_former_defaults;
   order.secrets = executor::resolve_secrets(attempt.job->secrets, secrets);
   start(std::move(order));
 }
@@ -194,6 +195,7 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   if (request.job.executor_config) order.config = *request.job.executor_config;
   order.max_run_time = request.job.max_run_time;
   order.is_confined = request.job.is_confined;
+  order.has_former_defaults = request.job.has_former_defaults;
   order.secrets = executor::resolve_secrets(
       request.job.secrets, request.launch ? request.launch->secrets : model::RunSecrets());
   if (!request.launch) {

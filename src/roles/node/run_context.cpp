@@ -13,6 +13,7 @@ executor::RunContext make_run_context(const RunOrder& order) {
   context.config = order.config;
   context.secrets = order.secrets.value_or(executor::SecretValues());
   for (const auto& [setting, value] : context.secrets.config) context.config[setting] = value;
+  context.has_former_defaults = order.has_former_defaults;
   context.inputs = order.inputs;
   context.pipeline = order.pipeline;
   context.keeps_streams = !order.outputs.empty();

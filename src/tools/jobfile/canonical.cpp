@@ -17,9 +17,9 @@ namespace {
 
 // These come first. The others follow in the order of the REST API.
 constexpr std::string_view kLeadingFields[] = {
-    "name",       "displayname", "description", "schedule",       "schedules",  "timezone",
-    "dst_policy", "only_on",     "not_on",      "on_closed",      "parent_job", "parents",
-    "disabled",   "tags",        "executor",    "executor_config"};
+    "name",       "displayname", "description", "schedule",  "schedules",      "timezone",
+    "dst_policy", "only_on",     "not_on",      "on_closed", "parent_job",     "parents",
+    "disabled",   "tags",        "nodes",       "executor",  "executor_config"};
 constexpr std::string_view kNestedDurations[] = {"window", "delay", "max_delay", "within"};
 
 void shorten_durations(codec::Node* map) {

@@ -174,11 +174,14 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
   std::vector<std::string> warnings;
   if (const auto checked = is_map ? check_entry_is_job(entry, &warnings) : Result<void>(); !checked)
     return add_error(source.to_string(), checked.error().message);
-  auto job = model::read_job(is_map ? codec::JsonValue(fields) : entry, true, &warnings);
+  model::Refusals refusals{.is_strict = true};
+  auto job = model::read_job(is_map ? codec::JsonValue(fields) : entry, true, &warnings, &refusals);
   const std::string where =
       source.to_string() + (name.empty() ? "" : ": job " + name.substr(0, model::kNameLimitBytes));
   if (!job) return add_error(where, job.error().message);
   add_warnings(where, warnings);
+  for (const std::string& refusal : refusals.texts) add_error(where, refusal);
+  job->cluster_timezone.clear();
   result_.jobs.push_back({source, std::move(*job), sets_disabled, sets_owner});
 }
 

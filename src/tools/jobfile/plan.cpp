@@ -10,9 +10,12 @@
 
 #include "core/state/calendars/calendars.h"
 #include "domain/model/calendars/dates.h"
+#include "domain/model/jobs/job_defaults.h"
 #include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/job_warnings.h"
+#include "domain/model/jobs/passed_timer.h"
 #include "domain/model/jobs/pipeline_warnings.h"
+#include "extensions/executor/dropped.h"
 #include "lib/base/try.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/check.h"
@@ -117,6 +120,7 @@ class Planner {
   Result<void> load_ancestors();
   void check_parents(const JobDefinition& definition);
   void check_pipelines();
+  std::string why_skipped(const JobStep& step, const std::set<std::string>& skipped) const;
   void order_steps();
   void report(std::vector<std::string>* list, const JobDefinition& definition,
               std::string_view text) const {
@@ -233,6 +237,13 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
   keep_server_fields(definition, &step);
   if (step.before)
     step.action = is_same_job(*step.before, *step.after) ? Action::Keep : Action::Update;
+  // What the caller may not read is left to the server.
+  const std::vector<std::string> drops =
+      stored.is_denied
+          ? std::vector<std::string>()
+          : executor::find_new_drops(executors_, job, step.before ? &*step.before : nullptr,
+                                     executor::UnknownKeys::All);
+  for (const std::string& drop : drops) report(&plan_.errors, definition, drop);
   if (step.action == Action::Update && step.before->is_confined) {
     report(&plan_.file_warnings, definition,
            "a confined token saved it; unless yours is confined too, this update lets its file "
@@ -241,8 +252,11 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
   DK_TRY(check_pool(definition, &step));
   DK_TRY(check_destinations(definition));
   DK_TRY(link_calendars(definition, &step));
-  for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
-    report(is_converted(job) ? &plan_.converted_warnings : &plan_.warnings, definition, warning);
+  for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now)) {
+    if (std::ranges::none_of(drops,
+                             [&warning](const auto& drop) { return warning.ends_with(drop); }))
+      report(is_converted(job) ? &plan_.converted_warnings : &plan_.warnings, definition, warning);
+  }
   steps_.emplace(job.name, std::move(step));
   return {};
 }
@@ -261,20 +275,20 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
            fmt::format("it belongs to the set {}; to move it, add \"{}: {}\" to its metadata",
                        stored, kSetKey, wanted));
   }
-  if (wanted.empty() && !written.empty() && written != stored && !step->may_exist) {
-    report(&plan_.file_warnings, definition,
-           fmt::format("metadata.{} adds it to the set {}, so a --prune of that set can delete it; "
-                       "if it is a copy of another job, set that key to \"\"",
-                       kSetKey, written));
-  }
-  const bool has_key = after.metadata && after.metadata->contains(kSetKey);
+  // A new job with the key is a copy of another one, which a prune must not delete.
+  const bool has_key =
+      after.metadata && after.metadata->contains(kSetKey) && (step->before || step->may_exist);
   const std::string& without_flag = has_key ? written : stored;
   assign_set(wanted.empty() ? without_flag : wanted, &after);
+  const bool was_disabled = step->before && step->before->disabled;
+  const bool was_by_file = was_disabled && step->before->disabled_by_file;
+  step->stays_disabled = was_disabled && !was_by_file && !definition.sets_disabled;
+  after.disabled |= step->stays_disabled;
+  after.disabled_by_file = after.disabled && (was_disabled ? was_by_file : options_.applies_files);
   if (!step->before) return;
+  model::keep_omitted_settings(*step->before, &after);
   if (!definition.sets_owner && after.owner != step->before->owner && cluster_.fills_in_owner())
     after.owner = step->before->owner;
-  step->stays_disabled = !step->before->disabled_reason.empty() && !definition.sets_disabled;
-  if (step->stays_disabled) after.disabled = true;
 }
 
 // A team may not define the pool that is its quota, so an unknown one must not fail --strict.
@@ -441,6 +455,17 @@ void Planner::check_pipelines() {
   }
 }
 
+// Empty for a step that is carried out.
+std::string Planner::why_skipped(const JobStep& step, const std::set<std::string>& skipped) const {
+  if (step.before || step.may_exist) return "";
+  for (const std::string& parent : model::prerequisites_of(*step.after)) {
+    if (skipped.contains(parent)) return "it depends on job " + parent;
+  }
+  const auto schedule = model::parse_schedule(*step.after, TimeZone::utc());
+  const bool is_past = schedule && !model::find_passed_time(*step.after, *schedule, options_.now);
+  return is_past ? "its time is past" : "";
+}
+
 void Planner::order_steps() {
   const JobGraph::Order order = graph_.parents_first();
   for (const std::string& name : order.in_cycles) {
@@ -449,8 +474,16 @@ void Planner::order_steps() {
              fmt::format("its {} form a cycle; remove one of the links",
                          defined_[name]->job.is_child() ? "ancestors" : "needs"));
   }
+  std::set<std::string> skipped;
   for (const std::string& name : order.names) {
-    if (auto step = steps_.extract(name)) plan_.jobs.push_back(std::move(step.mapped()));
+    auto step = steps_.extract(name);
+    if (!step) continue;
+    if (std::string why = why_skipped(step.mapped(), skipped); !why.empty()) {
+      skipped.insert(name);
+      plan_.skipped.push_back({name, step.mapped().file, std::move(why)});
+    } else {
+      plan_.jobs.push_back(std::move(step.mapped()));
+    }
   }
   JobGraph deletions;
   for (const auto& [name, job] : deleted_) deletions.add(name, model::prerequisites_of(job));

@@ -62,9 +62,16 @@ struct JobStep {
   std::optional<model::Job> before{};
   std::optional<model::Job> after{};
   bool may_exist = false;       // A creation may replace a job that the caller cannot read.
-  bool stays_disabled = false;  // By its failure limit; the file does not set `disabled`.
+  bool stays_disabled = false;  // No file has disabled it, and the file does not set `disabled`.
   bool has_new_pool = false;    // The same plan creates its pool.
   std::vector<std::string> notices{};
+};
+
+// A new job that is not created, because it would never run.
+struct SkippedJob {
+  std::string name;
+  std::string file;
+  std::string why;
 };
 
 struct CalendarStep {
@@ -106,6 +113,7 @@ struct Plan {
   std::vector<DestinationStep> destinations;
   std::vector<CalendarStep> calendars;
   std::vector<JobStep> jobs;
+  std::vector<SkippedJob> skipped;
   // Each starts with a file and line, if it has one. With errors, the steps must not be used.
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
@@ -122,7 +130,8 @@ struct PlanOptions {
   std::string set{};   // Empty: each job stays in its set.
   bool prune = false;  // Delete the jobs of the set that the files lack.
   Instant now{};
-  bool allow_empty = false;  // Prune even if the files define no job.
+  bool allow_empty = false;    // Prune even if the files define no job.
+  bool applies_files = false;  // And not an edit or a rollback of one job.
 };
 
 // Names the permission that the caller lacks for a "calendar", a "pool" or a "destination".

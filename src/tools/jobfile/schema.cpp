@@ -166,6 +166,9 @@ std::string_view schema_keywords(const model::JobField& field) {
         "#/definitions/duration"}, "factor": {"type": "number"}, "max_delay":
         {"$ref": "#/definitions/duration"}, "jitter": {"type": "number"}},
         "additionalProperties": false)json";
+    case Count:
+      return R"json("type": ["integer", "string", "null"], "minimum": 1, "maximum": 100000,
+        "pattern": "^(all|[0-9]*)$")json";
     case Codes:
       return R"json("type": ["array", "null"], "maxItems": 64, "items": {"type": ["string",
         "integer"], "pattern": "^(timeout|lost|[0-9]{1,3}(-[0-9]{1,3})?)$"})json";
@@ -199,7 +202,7 @@ std::string make_schema() {
   for (const model::JobField& field : model::job_fields()) {
     std::string description(field.description);
     if (field.name == "disabled")
-      description += " If it is omitted, an existing job stays enabled or disabled.";
+      description += " If it is omitted, a job that was disabled outside the files stays disabled.";
     auto json = JsonWriter::object();
     const std::string property =
         json.field("description", description).value(RawJson{schema_keywords(field)}).take();

@@ -147,7 +147,7 @@ Result<std::optional<model::Job>> RestCluster::find_job(const std::string& name)
 // scheduler.
 Result<void> RestCluster::save_job(const model::Job& job) {
   const auto post = [this](const model::Job& one) -> Result<void> {
-    const auto saved = call("POST", "/v1/jobs", definition_json(one));
+    const auto saved = call("POST", "/v1/jobs?import=true", definition_json(one));
     if (saved) return {};
     const bool lacks_parent = saved.error().message.contains("parent job not found");
     return fail(lacks_parent ? ErrorCode::NotFound : saved.error().code, saved.error().message,
@@ -221,7 +221,7 @@ Result<Verdict> RestCluster::validate(const model::Job& job) {
   // The server would close the connection on a body far over its limit.
   if (definition.size() > model::kJobLimitBytes * 4)
     return Verdict{"the job is larger than 256 KiB", false, {}};
-  const auto body = call("POST", "/v1/validate", std::move(definition));
+  const auto body = call("POST", "/v1/validate?import=true", std::move(definition));
   const auto answer = json_of(body);
   if (!answer) return fail(answer.error());
   Verdict verdict{field_of(*answer, "error").text(), field_of(*answer, "runs").raw() == "true", {}};

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "domain/model/jobs/job_defaults.h"
 #include "lib/base/try.h"
 
 namespace dkron::simulate {
@@ -56,8 +57,8 @@ std::optional<ClockChange> examine_change(const model::Job& job, const cron::Sch
   }
   if (found.count == 0) return std::nullopt;
   if (!is_gap) return found;
-  const bool is_moved =
-      job.dst_policy == "run_once_after_gap" && is_due_at(schedule, change + schedule.delay());
+  const bool is_moved = model::dst_policy_of(job) == "run_once_after_gap" &&
+                        is_due_at(schedule, change + schedule.delay());
   found.effect = is_moved ? ClockChange::Effect::Moved : ClockChange::Effect::Skipped;
   found.is_chosen = is_moved || job.dst_policy == "skip";
   // The run after the gap makes up for nothing if the job is due then anyway.

@@ -16,6 +16,7 @@
 #include "core/state/txn.h"
 #include "core/state/views.h"
 #include "deadlines.pb.h"
+#include "domain/model/jobs/job_defaults.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -30,6 +31,8 @@ constexpr std::string_view kStatisticsPrefix = "d/";
 
 // Leaves out what has no effect on when a job runs, and would be copied with every run.
 model::Job without_payload(model::Job job) {
+  if (job.nodes.empty() && !model::has_tags(job) && !job.has_former_defaults) job.nodes = "1";
+  if (model::must_each_succeed(job) && !job.is_child()) job.must_succeed = "each";
   job.executor_config.reset();
   job.metadata.reset();
   job.processors.clear();

@@ -134,13 +134,6 @@ export function parseSchedule(expression: string, name: string, timezone = ''): 
   return { kind: 'cron', zone, second, minute, hour, day, month, weekday };
 }
 
-/** Whether it names hours of the day, so that a change of the clocks can skip or repeat one of its times. */
-export function hasFixedHours(expression: string): boolean {
-  const rest = expression.trim().replace(/^(?:CRON_)?TZ=\S*\s+/, '');
-  const texts = expandHash((DESCRIPTORS[rest] ?? rest).split(/\s+/), '');
-  return !rest.startsWith('@every') && texts.length === 6 && !parseField(texts[2]!, 2)?.isStar;
-}
-
 /** How often the schedule fires in the minute that begins at the given civil time. */
 export function firesInMinute(
   cron: Cron,

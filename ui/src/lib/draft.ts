@@ -34,6 +34,8 @@ const COMPUTED = [
   'needed_by',
   'waiting_times',
   'ignored_http_status',
+  'cluster_timezone',
+  'dropped_setting',
   'troubles',
   'etag',
 ];
@@ -50,16 +52,13 @@ export const EMPTY_JOB: Draft = {
   disabled: false,
 };
 
-/** The form makes the same choices as `dkron job create`. */
-export const NEW_JOB: Draft = { ...EMPTY_JOB, notify_on: ['failure', 'missed'] };
-
 export const withSuggestedWindow = (draft: Draft, window?: string): Draft =>
   window && !draft.missed_runs && schedulesOf(draft).length > 0
     ? { ...draft, missed_runs: { policy: 'latest', window } }
     : draft;
 
 export const EXAMPLE_JOB: Draft = {
-  ...NEW_JOB,
+  ...EMPTY_JOB,
   name: 'hello',
   schedule: '@every 1m',
   executor_config: { command: 'echo "Hello from $(uname -n)"', shell: 'true' },
@@ -127,12 +126,12 @@ export const NEWS: [string, string][] = [
   ['pipeline_recovered', 'Pipeline success after a failure'],
 ];
 
-/** Without `notify_on` it is each end, or what the metadata say, as in the original. */
+/** Without `notify_on` it is each end and each missed run, or what the metadata say. */
 export function newsOf({ notify_on, metadata }: Pick<Draft, 'notify_on' | 'metadata'>): string[] {
   const words = listOf(notify_on);
   if (words.length > 0) return words.filter((word) => word !== 'none');
   if (metadata?.notify === 'none') return [];
-  return metadata?.notify === 'failure' ? ['failure'] : ['success', 'failure'];
+  return metadata?.notify === 'failure' ? ['failure', 'missed'] : ['success', 'failure', 'missed'];
 }
 
 /** The server wants a limit for the words that need one, and none without them. */

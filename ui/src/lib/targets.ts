@@ -5,8 +5,8 @@ export function matchingNodes(
   members: Member[],
   tags: StringMap,
   region?: string,
+  count = nodeCount(tags),
 ): { nodes: string[]; count: number } {
-  const count = nodeCount(tags);
   const wanted = Object.entries(tags).map(([name, text]) => [name, partsOf(text)[0]!] as const);
   const nodes = members
     .filter(
@@ -32,19 +32,20 @@ export const nodeCount = (tags: StringMap) =>
       .map((parts) => (parts.length === 2 ? Number.parseInt(parts[1]!, 10) || 0 : Infinity)),
   );
 
-/** The tags without the one that only says "one node". */
+/** The tags without the one that only says "one node" or "all nodes". */
 export const narrowingTags = (tags: StringMap): StringMap =>
   Object.fromEntries(
-    Object.entries(tags).filter(([name, value]) => name !== 'role' || value !== ANY_ONE_NODE.role),
+    Object.entries(tags).filter(([name, value]) => name !== 'role' || !['dkron', ANY_ONE_NODE.role].includes(value)),
   );
 
-export const onAllNodes = (tags: StringMap): StringMap =>
-  Object.fromEntries(
-    Object.entries(narrowingTags(tags)).map(([name, value]) => [
-      name,
-      partsOf(value).length === 2 ? partsOf(value)[0]! : value,
-    ]),
-  );
+/** A job without any tag would get one node. */
+export function onAllNodes(tags: StringMap): StringMap {
+  const entries = Object.entries(narrowingTags(tags)).map(([name, value]) => [
+    name,
+    partsOf(value).length === 2 ? partsOf(value)[0]! : value,
+  ]);
+  return entries.length > 0 ? Object.fromEntries(entries) : { role: 'dkron' };
+}
 
 export function onOneNode(tags: StringMap): StringMap {
   const all = onAllNodes(tags);

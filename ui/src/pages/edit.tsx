@@ -14,16 +14,14 @@ import {
   findDraft,
   hasDraft,
   keepDraft,
-  NEW_JOB,
   parseDraft,
   schedulesOf,
   toText,
   withSuggestedWindow,
   writtenPart,
 } from '../lib/draft';
-import { suggestsEach } from '../lib/must-succeed';
 import { onOneNode } from '../lib/targets';
-import { withoutRefused, withSuggestedDst, withSuggestedWait } from '../lib/timing';
+import { withoutRefused } from '../lib/timing';
 import { requiredTags } from '../lib/usable';
 import { hasHiddenWebhook, hideWebhook, restoreWebhook } from '../lib/webhook';
 import { messageOf } from '../parts/actions';
@@ -41,7 +39,7 @@ interface FormProps {
   base: Draft; // What it is compared with.
   etag?: string; // Of the version that `base` is; it is changed only while it is still that one.
   isNew: boolean;
-  suggests?: boolean; // Whether the form makes the choices of `dkron job create` unless the user makes others.
+  suggests?: boolean; // Whether the form chooses a missed-run window, unless the user does.
   onSaved: (job: Job) => void;
 }
 
@@ -117,10 +115,7 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
     const preview = await client
       .fetchQuery({ ...previewQuery(draft, 1), retry: false })
       .catch(() => undefined);
-    const timed = withSuggestedDst(withSuggestedWindow(draft, preview?.missed_run_window));
-    return withSuggestedWait(
-      !draft.must_succeed && suggestsEach(draft) ? { ...timed, must_succeed: 'each' } : timed,
-    );
+    return withSuggestedWindow(draft, preview?.missed_run_window);
   };
   const save = async () => {
     if (!edited) return;
@@ -293,7 +288,7 @@ export function EditPage() {
   if (from && model.isPending) return null;
   const isExample = parameters.has('example');
   const slot = from ? `*${from}` : isExample ? '**' : '*';
-  const fresh = isExample ? EXAMPLE_JOB : NEW_JOB;
+  const fresh = isExample ? EXAMPLE_JOB : EMPTY_JOB;
   // A clone that stayed in the set would be deleted by the next `job apply --prune`.
   const metadata = Object.fromEntries(
     Object.entries(model.data?.metadata ?? {}).filter(([name]) => name !== 'dkron_set'),

@@ -162,7 +162,7 @@ function JobHead({ job }: { job: Job }) {
             </span>
           )}
           {(job.timezone || schedules.some(hasHours)) && (
-            <span className="soft">{job.timezone || 'leader’s time zone'}</span>
+            <span className="soft">{job.timezone || job.cluster_timezone || 'cluster’s time zone'}</span>
           )}
         </p>
       </div>

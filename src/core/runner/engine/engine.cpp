@@ -6,6 +6,7 @@
 
 #include "core/runner/backfiller.h"
 #include "core/runner/due/node_wait_watch.h"
+#include "core/runner/engine/defaults_adopter.h"
 #include "core/runner/expiry/job_expiry.h"
 #include "core/runner/owed/owed_watch.h"
 #include "core/runner/owed/skip_watch.h"
@@ -18,7 +19,8 @@ namespace dkron::runner {
 // Each starts its work when it is constructed, so they start in this order.
 struct Engine::Watches {
   Watches(const Services& services, GroupIds& groups, const EngineOptions& options)
-      : backfiller(services, groups, options.watches),
+      : defaults(services),
+        backfiller(services, groups, options.watches),
         success(services, options.watches),
         deadlines(services, options.deadlines, [this] { expiry.check_unfinished(); }),
         expiry(services, options.watches),
@@ -26,6 +28,7 @@ struct Engine::Watches {
         skips(services),
         node_waits(services) {}
 
+  DefaultsAdopter defaults;
   Backfiller backfiller;
   SuccessWatch success;
   DeadlineWatch deadlines;
@@ -118,6 +121,7 @@ void Engine::notify_runner_and_watches(const state::Change& change) {
   const auto notify_all = [this](const auto& kind) {
     state::notify(runner_, kind);
     if (watches_ == nullptr) return;
+    state::notify(watches_->defaults, kind);
     state::notify(watches_->backfiller, kind);
     state::notify(watches_->success, kind);
     state::notify(watches_->deadlines, kind);
@@ -132,6 +136,7 @@ void Engine::notify_runner_and_watches(const state::Change& change) {
 void Engine::on_job_loaded(const state::JobChanged& job) {
   launcher_.on_change(job);
   if (watches_ == nullptr) return;
+  watches_->defaults.on_job_loaded(job.summary);
   watches_->success.on_change(job);
   watches_->deadlines.on_change(job);
   watches_->expiry.on_change(job);

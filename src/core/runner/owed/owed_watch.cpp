@@ -112,7 +112,7 @@ bool OwedWatch::awaits_late_result(const OwedStep& step) {
   }
   absent_at_[step.uid] = now;
   const model::Job& job = *step.lost_job;
-  return services_.nodes.select(job, job.tags, needs::of_run(job, {needs::RunTraits::Time::Past}))
+  return services_.nodes.select_for(job, needs::of_run(job, {needs::RunTraits::Time::Past}))
       .empty();
 }
 
@@ -139,8 +139,8 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
     if (!step.finish || runs >= Backfiller::kWaitingRunsLimit || awaits_late_result(step)) continue;
     store::FinishOwedCommand finish = *step.finish;
     if (const auto& job = step.launched_job) {
-      const auto targets = services_.nodes.select(
-          *job, job->tags, needs::of_run(*job, {needs::RunTraits::Time::Past}));
+      const auto targets =
+          services_.nodes.select_for(*job, needs::of_run(*job, {needs::RunTraits::Time::Past}));
       if (targets.empty()) continue;
       state::add_targets(&finish, targets);
       finish.set_has_limited_node(has_limited_node(services_.nodes, finish.targets()));

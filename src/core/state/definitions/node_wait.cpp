@@ -3,13 +3,18 @@
 #include <algorithm>
 
 #include "core/state/definitions/job_rows.h"
-#include "domain/model/jobs/job.h"
+#include "domain/model/jobs/job_defaults.h"
 #include "lib/base/try.h"
 
 namespace dkron::state {
 
 Duration node_window_of(const store::JobDefinition& job) {
-  if (job.on_no_node() != "wait") return Duration(0);
+  const bool waits = job.on_no_node().empty() && job.has_version12_defaults()
+                         ? model::waits_for_node_by_default(
+                               !job.parent_job().empty() || !job.parents().empty(), job.schedule(),
+                               job.missed_runs().policy() == store::MissedRuns::SKIP)
+                         : job.on_no_node() == "wait";
+  if (!waits) return Duration(0);
   if (!job.has_missed_runs()) return model::MissedRuns::kDefaultWindow;
   return std::min(Duration(job.missed_runs().window_ns()), model::Job::kWaitForNodeLimit);
 }

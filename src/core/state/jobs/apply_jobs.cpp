@@ -42,7 +42,7 @@ bool same_activations(const store::JobDefinition& a, const store::JobDefinition&
          a.jitter_ns() == b.jitter_ns() && a.disabled() == b.disabled() &&
          get_time(a.starts_at()) == get_time(b.starts_at()) &&
          same_names(a.only_on(), b.only_on()) && same_names(a.not_on(), b.not_on()) &&
-         a.on_closed() == b.on_closed() &&
+         a.on_closed() == b.on_closed() && a.cluster_timezone() == b.cluster_timezone() &&
          model::parents_of(a).empty() == model::parents_of(b).empty();
 }
 
@@ -138,6 +138,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
     state.set_name(definition.name());
     txn.batch().put(keys::name_of(definition.uid()), definition.name());
   }
+  DK_TRY(store_first_timezone(txn, command.cluster_timezone()));
   DK_TRY_RULE(move_to_calendars(
       txn, stored ? &stored->definition : nullptr, &definition,
       activations_moved ? std::optional(command.calendars_revision()) : std::nullopt));
@@ -256,6 +257,7 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   copy_time(definition.mutable_changed_at(), command.now());
   definition.set_changed_by(command.by());
   definition.set_disabled(disable);
+  definition.clear_disabled_by_file();
   if (!disable) {
     found->state.clear_consecutive_failures();
     found->state.clear_disabled_reason();

@@ -12,6 +12,10 @@
 
 namespace dkron::state {
 
+// apply_defaults.cpp
+Result<void> store_first_timezone(Txn& txn, const std::string& timezone);
+Result<Outcome> apply_adopt_defaults(Txn& txn, const store::AdoptDefaultsCommand& command);
+
 // apply_ephemeral.cpp
 Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended);
 

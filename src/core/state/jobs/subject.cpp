@@ -121,6 +121,9 @@ Subject jobs_subject() {
                                     return "next scheduled time of " + teller.job(c.uid()) +
                                            " moved";
                                   }),
+      command_row<apply_adopt_defaults>(
+          Kind::AdoptDefaults, "AdoptDefaults", kSafeDefaultsVersion, Origin::Cluster,
+          [](auto&, auto&) { return "defaults of stored jobs upgraded"; }),
       command_row<apply_transaction>(Kind::Transaction, "Transaction", 1, Origin::User,
                                      [](auto& teller, auto& c) { return teller.transaction(c); }),
       command_row<apply_import_history, prepare_import_history>(

@@ -105,6 +105,7 @@ void attach_job(const store::JobDefinition& definition, store::NotificationEvent
   job.set_notify_after_failures(definition.notify_after_failures());
   *job.mutable_schedules() = definition.schedules();
   *job.mutable_notify_on() = definition.notify_on();
+  job.set_has_version12_defaults(definition.has_version12_defaults());
   *job.mutable_notify() = definition.notify();
   *job.mutable_metadata() = definition.metadata();
   *job.mutable_tags() = definition.tags();

@@ -193,7 +193,9 @@ store::JobDefinition schedule_of(const store::JobDefinition& definition) {
   schedule.set_schedule(definition.schedule());
   *schedule.mutable_schedules() = definition.schedules();
   schedule.set_timezone(definition.timezone());
+  schedule.set_cluster_timezone(definition.cluster_timezone());
   schedule.set_dst_policy(definition.dst_policy());
+  schedule.set_has_version12_defaults(definition.has_version12_defaults());
   schedule.set_jitter_ns(definition.jitter_ns());
   *schedule.mutable_only_on() = definition.only_on();
   *schedule.mutable_not_on() = definition.not_on();

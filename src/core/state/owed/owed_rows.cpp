@@ -5,6 +5,7 @@
 
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/jobs/job_defaults.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -48,7 +49,10 @@ std::string owed_key(std::uint64_t uid, const OwedEntry& entry) {
 
 bool must_each_succeed(const store::JobDefinition& definition) {
   if (!definition.must_succeed().empty()) return definition.must_succeed() == "each";
-  return definition.missed_runs().policy() == store::MissedRuns::ALL;
+  if (definition.missed_runs().policy() == store::MissedRuns::ALL) return true;
+  const bool is_child = !definition.parent_job().empty() || !definition.parents().empty();
+  return definition.has_version12_defaults() && model::recurs(is_child, definition.schedule()) &&
+         model::any_names_scheduled_time(definition.executor_config().entries());
 }
 
 bool is_valid(const OwedEntry& entry) {

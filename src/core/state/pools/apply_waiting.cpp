@@ -120,11 +120,8 @@ struct EndingWait {
     const auto targets = std::ranges::count_if(run.targets(), std::not_fn(is_retired));
     if (targets == 1) return false;
     if (command.chosen_node().empty() && command.reason() == LedgerRow::NO_TARGET) return true;
-    return job.tags && std::ranges::any_of(*job.tags, [targets](const auto& tag) {
-             const auto count =
-                 model::parse_tag_filter(tag.second).value_or(model::TagFilter()).count;
-             return count && targets > *count;
-           });
+    const auto count = model::node_count(job);
+    return count && targets > *count;
   }
 
   // `reason` is NONE for an attempt that was canceled.

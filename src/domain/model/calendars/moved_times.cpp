@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "domain/model/jobs/job_defaults.h"
 #include "lib/base/assert.h"
 #include "lib/cron/days.h"
 #include "lib/cron/time_range.h"
@@ -147,7 +148,7 @@ Continuation continue_after_edit(const Job& before, const cron::Schedule& before
     return continue_on_other_days(recorded, before_schedule, job, schedule, now);
   }
   const bool has_same_times = is_scheduled(before) && is_scheduled(job) &&
-                              before.dst_policy == job.dst_policy &&
+                              dst_policy_of(before) == dst_policy_of(job) &&
                               before.starts_at == job.starts_at && !before.next.is_zero();
   const Instant pending =
       has_same_times ? before_schedule.next_after(pending_after(before, now)) : Instant();

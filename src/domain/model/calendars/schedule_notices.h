@@ -1,5 +1,5 @@
-// Notices about scheduled times that a job loses or repeats, because of the clocks, its calendars
-// or an absent node. Pure function, thread-safe.
+// Notices about scheduled times that a job loses because of its calendars.
+// Pure function, thread-safe.
 #pragma once
 
 #include <string>

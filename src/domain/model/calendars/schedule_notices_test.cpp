@@ -25,16 +25,6 @@ std::vector<std::string> schedule_notices(const std::string& schedule, const std
   return find_schedule_notices(job, TimeZone::utc(), now);
 }
 
-TEST(ScheduleNotices, name_the_nights_on_which_the_clocks_lose_or_repeat_a_run) {
-  const std::string berlin = R"("timezone": "Europe/Berlin")";
-  EXPECT_THAT(schedule_notices("0 30 2 * * *", berlin),
-              ElementsAre(HasSubstr("loses a run on 2035-03-25 and runs twice on 2035-10-28")));
-  EXPECT_THAT(schedule_notices("0 30 2 * * *", berlin + R"(, "dst_policy": "reference")"),
-              IsEmpty());
-  for (const char* schedule : {"0 30 3 * * *", "0 30 2 * * mon", "0 30 * * * *", "@every 24h"})
-    EXPECT_THAT(schedule_notices(schedule, berlin), IsEmpty()) << schedule;
-}
-
 TEST(ScheduleNotices, name_the_months_that_a_calendar_takes_from_a_rare_job) {
   const std::string calendar = R"("not_on": ["closed"])";
   const std::string closed = "2035-01-01\n2035-05-01\n";
@@ -45,13 +35,6 @@ TEST(ScheduleNotices, name_the_months_that_a_calendar_takes_from_a_rare_job) {
               IsEmpty());
   for (const char* schedule : {"0 0 9 * * mon", "0 0 9 2 * *"})
     EXPECT_THAT(schedule_notices(schedule, calendar, closed), IsEmpty()) << schedule;
-}
-
-TEST(ScheduleNotices, say_that_a_window_does_not_cover_an_absent_node) {
-  const std::string window = R"("missed_runs": {"policy": "latest", "window": "12h"})";
-  EXPECT_THAT(schedule_notices("@daily", window), ElementsAre(HasSubstr("set on_no_node to wait")));
-  for (const char* choice : {R"(, "on_no_node": "fail")", R"(, "wait_for_node": "1h")"})
-    EXPECT_THAT(schedule_notices("@daily", window + choice), IsEmpty()) << choice;
 }
 
 }  // namespace

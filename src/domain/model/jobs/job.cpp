@@ -5,6 +5,7 @@
 #include <set>
 
 #include "domain/model/jobs/finish_by.h"
+#include "domain/model/jobs/job_defaults.h"
 #include "domain/model/jobs/job_needs.h"
 #include "domain/model/news.h"
 #include "domain/model/pipeline_context.h"
@@ -82,12 +83,7 @@ Result<void> validate_placement(const Job& job) {
     if (value.find(':') != value.npos)
       return invalid("prefer_tags cannot have a count; put it in tags");
   }
-  const bool chooses = !preferred.empty() || (!job.placement.empty() && job.placement != "random");
-  if (chooses && !has_node_count(job))
-    return invalid(
-        "placement and prefer_tags require a count in tags, such as {\"role\": \"dkron:1\"}; "
-        "without one, the job runs on every matching node");
-  return {};
+  return validate_node_choice(job);
 }
 
 Result<void> validate_parents(const Job& job) {
@@ -191,10 +187,9 @@ Result<TagFilter> parse_tag_filter(const std::string& value) {
   return filter;
 }
 
-bool has_node_count(const Job& job) {
-  return job.tags && std::ranges::any_of(*job.tags, [](const auto& tag) {
-           return parse_tag_filter(tag.second).value_or(TagFilter()).count.has_value();
-         });
+Result<TimeZone> zone_of(const Job& job, const TimeZone& server_zone) {
+  const std::string& name = job.timezone.empty() ? job.cluster_timezone : job.timezone;
+  return name.empty() ? server_zone : TimeZone::load(name);
 }
 
 bool accepts_any_http_status(const Job& job) {
@@ -213,7 +208,7 @@ Result<void> validate_job(const Job& job, const TimeZone& server_zone,
   if (auto parents = validate_parents(job); !parents) return parents;
   const auto policy = cron::parse_dst_policy(job.dst_policy);
   if (auto options = validate_timer_options(job); !options) return options;
-  const auto zone = job.timezone.empty() ? server_zone : TimeZone::load(job.timezone);
+  const auto zone = zone_of(job, server_zone);
   if (!kind && (job.has_schedule() || !job.is_child())) {
     auto schedule = parse_expressions(
         job, {.zone = zone.value_or(server_zone), .is_zone_named = !job.timezone.empty()});
@@ -275,7 +270,7 @@ Result<void> validate_job(const Job& job, const TimeZone& server_zone,
 Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
   options.days = job.days;
   options.is_zone_named = !job.timezone.empty();
-  auto policy = cron::parse_dst_policy(job.dst_policy);
+  auto policy = cron::parse_dst_policy(dst_policy_of(job));
   if (!policy) return fail(policy.error());
   options.dst_policy = *policy;
   DK_ASSIGN(options.on_closed, cron::parse_on_closed(job.on_closed));
@@ -319,7 +314,7 @@ Result<cron::Schedule> parse_expressions(const Job& job, const cron::Options& op
 }
 
 Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone) {
-  const auto zone = job.timezone.empty() ? server_zone : TimeZone::load(job.timezone);
+  const auto zone = zone_of(job, server_zone);
   if (!zone) return fail(zone.error());
   return parse_with(job, {.zone = *zone});
 }

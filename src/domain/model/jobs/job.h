@@ -132,13 +132,21 @@ struct Job {
   Duration max_wait{0};  // For `needs`; 0: the default.
   static constexpr std::size_t kDescriptionLimitBytes = 4096;
   std::string description{};
-  std::string must_succeed{};  // "each", "latest", or "" for what `missed_runs` suggests.
+  std::string must_succeed{};  // "each", "latest", or "" for the default.
   static constexpr std::size_t kNotifyLimit = 16;
   std::vector<std::string> notify{};  // Names of destinations.
   std::string on_closed{};            // See cron::OnClosed.
-  std::string on_no_node{};           // "" or "fail", "wait". See node_window().
+  std::string on_no_node{};           // "fail", "wait", or "" for the default. See node_window().
+  static constexpr std::uint32_t kNodesLimit = 100'000;
+  std::string nodes{};  // A number, "all", or "" for what the tags say.
+
+  // Stored with the settings, but not written by users. See job_defaults.h.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
+  bool has_former_defaults = false;
+  std::string cluster_timezone{};
+  bool disabled_by_file = false;
+  std::string dropped_setting{};  // What its runs leave out, if anything.
 
   // Given by the state machine.
   std::uint64_t uid = 0;
@@ -191,9 +199,7 @@ struct Job {
   bool has_calendars() const { return !only_on.empty() || !not_on.empty(); }
   bool moves_closed_times() const { return !on_closed.empty() && on_closed != "skip"; }
   // For how long `on_no_node` lets its scheduled times, and the steps below it, wait for a node.
-  Duration node_window() const {
-    return on_no_node == "wait" ? std::min(missed().window, kWaitForNodeLimit) : Duration(0);
-  }
+  Duration node_window() const;
   // For how long its own runs wait for a node. The failure is recorded while the window is open.
   static constexpr Duration kNodeWindowMargin = seconds(5);
   Duration node_wait() const { return std::max(wait_for_node, node_window() - kNodeWindowMargin); }
@@ -219,6 +225,9 @@ bool has_only_fixed_times(const Job& job);
 // Whether it is an `http` job without expectCode.
 bool accepts_any_http_status(const Job& job);
 
+// The job's own time zone, else that of its cluster, else `server_zone`.
+Result<TimeZone> zone_of(const Job& job, const TimeZone& server_zone);
+
 // `schedule` or the union of `schedules`, with exactly these options.
 Result<cron::Schedule> parse_expressions(const Job& job, const cron::Options& options);
 
@@ -243,7 +252,20 @@ struct TagFilter {
   std::optional<std::uint32_t> count;
 };
 Result<TagFilter> parse_tag_filter(const std::string& value);
-// Whether the job runs on only some of its matching nodes.
-bool has_node_count(const Job& job);
+inline bool has_tags(const Job& job) {
+  return job.tags && !job.tags->empty();
+}
+// The smallest count in the job's tags.
+std::optional<std::uint32_t> count_in_tags(const Job& job);
+// On how many of its matching nodes the job runs; nullopt for all of them.
+std::optional<std::uint32_t> node_count(const Job& job);
+inline bool has_node_count(const Job& job) {
+  return node_count(job).has_value();
+}
+// Tags that select the job's nodes by themselves, and so include the count of `nodes`. The result
+// refers to the job, to a constant or to `*copy`.
+const std::optional<StringMap>& counted_tags(const Job& job, std::optional<StringMap>* copy);
+// Checks `nodes`, and the settings that need a count.
+Result<void> validate_node_choice(const Job& job);
 
 }  // namespace dkron::model

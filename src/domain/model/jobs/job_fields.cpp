@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "lib/base/text/edit_distance.h"
-#include "lib/base/text/go_text.h"
 
 namespace dkron::model {
 namespace {
@@ -34,7 +33,7 @@ const JobField* find_job_field(std::string_view name) {
   return found == std::end(kJobFields) ? nullptr : found;
 }
 
-std::string unknown_field_warning(std::string_view name) {
+std::string_view find_closest_field(std::string_view name) {
   std::size_t limit = name.size() <= 4 ? 2 : 3;
   std::string_view closest;
   for (const JobField& field : kJobFields) {
@@ -45,8 +44,14 @@ std::string unknown_field_warning(std::string_view name) {
     limit = distance;
     closest = field.name;
   }
-  const std::string text = "unknown field " + go::quote(name) + " is ignored";
-  return closest.empty() ? text : text + "; did you mean " + go::quote(closest) + "?";
+  return closest;
+}
+
+bool is_near_miss(std::string_view given, std::string_view name) {
+  if (given == "notes" || name.empty() || given.size() > name.size() + 2) return false;
+  // Two edits turn one short word into another, unless they only swap letters.
+  const bool allows_two = name.size() > 7 || std::ranges::is_permutation(given, name);
+  return edit_distance(given, name) <= (allows_two ? 2U : 1U);
 }
 
 }  // namespace dkron::model

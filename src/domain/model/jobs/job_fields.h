@@ -31,12 +31,14 @@ enum class FieldType : std::uint8_t {
   Inputs,
   Secrets,
   Needs,
+  Count,  // A Text that is a number in JSON if it can be.
 };
 
 inline constexpr unsigned kAlwaysWritten = 1;  // JSON has the field even when it is unset.
 inline constexpr unsigned kNotSensitive = 2;   // Debug archives may contain it.
 inline constexpr unsigned kReadByNodes = 4;    // A node that lacks it would run the job wrongly.
 inline constexpr unsigned kComputed = 8;       // Set for every DK_JOB_STATUS row.
+inline constexpr unsigned kInDefinition = 16;  // It is computed, but stored with the settings.
 
 struct JobField {
   std::string_view name;
@@ -55,8 +57,10 @@ struct JobField {
 std::span<const JobField> job_fields();
 // Null for an unknown name. Names are in lower case.
 const JobField* find_job_field(std::string_view name);
-// Suggests the closest field within two edits, or within one edit for a short name.
-std::string unknown_field_warning(std::string_view name);
+// The closest setting within two edits, or within one edit for a short name. Empty if none is.
+std::string_view find_closest_field(std::string_view name);
+// Whether `given` is so close to `name` that it cannot have been meant as another word.
+bool is_near_miss(std::string_view given, std::string_view name);
 
 // Whether a field differs from the zero value of its type.
 template <class Value>

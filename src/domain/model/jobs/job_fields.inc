@@ -16,7 +16,7 @@ DK_JOB_SETTING("displayname", displayname, Text, 1, kAlwaysWritten,
     "Name shown in the web UI.",
     .schema = R"("$ref": "#/definitions/text")")
 DK_JOB_SETTING("timezone", timezone, Text, 1, kAlwaysWritten | kNotSensitive,
-    "IANA time zone of the schedule. The default is the leader's local zone.")
+    "IANA time zone of the schedule. The default is the cluster's.")
 DK_JOB_SETTING("schedule", schedule, Text, 1, kAlwaysWritten | kNotSensitive,
     "A six-field cron expression that starts with the second, or a descriptor such as `@every "
     "1h`, `@at TIME`, `@after TIME <PT1H` or `@manually`.",
@@ -39,7 +39,10 @@ DK_JOB_SETTING("disabled", disabled, Boolean, 1, kAlwaysWritten | kNotSensitive,
     "Stops scheduled runs. The job can still be run manually.")
 DK_JOB_SETTING("tags", tags, Map, 1, kAlwaysWritten | kNotSensitive,
     "Tags that select the nodes to run on. Each value is `value`, or `value:N` to run on only N "
-    "matching nodes. A job without tags runs on every node.")
+    "matching nodes. Tags without a count select every matching node.")
+DK_JOB_SETTING("nodes", nodes, Count, 12, kNotSensitive,
+    "On how many of the matching nodes the job runs: a number, or `all`. A new job without tags "
+    "gets 1. An update that omits it keeps it.")
 DK_JOB_SETTING("metadata", metadata, Map, 1, kAlwaysWritten,
     "Labels for searching.")
 DK_JOB_SETTING("retries", retries, Number, 1, kAlwaysWritten | kNotSensitive,
@@ -76,8 +79,8 @@ DK_JOB_STATUS("last_missed", last_missed, Time, 1, kNotSensitive,
     "Most recent scheduled time that was missed because of an outage, overload or the lack of a "
     "matching node. Omitted if there is none.")
 DK_JOB_SETTING("dst_policy", dst_policy, Text, 1, kNotSensitive,
-    "How to handle local times that daylight saving time skips or repeats: `reference` (the "
-    "default), `run_once_after_gap` or `skip`.",
+    "How to handle local times that daylight saving time skips or repeats: "
+    "`run_once_after_gap` (the default), `skip`, or `reference` for what Dkron 4 does.",
     .schema = R"("enum": ["reference", "run_once_after_gap", "skip", ""])")
 DK_JOB_SETTING("missed_runs", missed_runs, CatchUp, 1, kNotSensitive,
     "Whether to catch up on scheduled times that could not be launched promptly.")
@@ -94,7 +97,7 @@ DK_JOB_SETTING("retry_node", retry_node, Text, 1, kNotSensitive,
 DK_JOB_SETTING("max_run_time", max_run_time, Interval, 1, kNotSensitive,
     "Time limit for the whole run, measured from its launch. The run is canceled when it expires.")
 DK_JOB_SETTING("notify_on", notify_on, List, 1, kNotSensitive,
-    "Events that send a notification. The default is `success` and `failure`.",
+    "Events that send a notification. The default is `success`, `failure` and `missed`.",
     .schema = R"("type": ["array", "null"], "items": {"type": "string", "enum": ["success", )"
               R"("failure", "recovery", "missed", "late", "too_long", "too_short", )"
               R"("pipeline_failed", "pipeline_recovered", "deadline_at_risk", )"
@@ -185,7 +188,8 @@ DK_JOB_SETTING("description", description, Text, 10, 0,
     .schema = R"("$ref": "#/definitions/text")")
 DK_JOB_SETTING("must_succeed", must_succeed, Text, 11, kNotSensitive,
     "Whether `each` scheduled time is owed until it succeeds, or only the `latest`. The default "
-    "is `each` with the missed-run policy `all`, and otherwise `latest`.",
+    "is `each` with the missed-run policy `all` or if the job uses `DKRON_SCHEDULED_AT`, and "
+    "otherwise `latest`.",
     .schema = R"("type": "string", "enum": ["", "each", "latest"])")
 DK_JOB_SETTING("notify", notify, List, 11, kNotSensitive,
     "Destinations that get this job's alerts, in addition to those that select it.")
@@ -194,8 +198,8 @@ DK_JOB_SETTING("on_closed", on_closed, Text, 11, kNotSensitive,
     "or moves to the `next` or the `previous` open day.",
     .schema = R"("type": "string", "enum": ["", "skip", "next", "previous"])")
 DK_JOB_SETTING("on_no_node", on_no_node, Text, 11, kNotSensitive,
-    "Whether the job and its steps `fail` when no node can run them (the default), or `wait` for "
-    "one within the missed-run window.",
+    "Whether the job and its steps `fail` when no node can run them, or `wait` for one within the "
+    "missed-run window. The default is `wait`, except with the missed-run policy `skip`.",
     .schema = R"("type": "string", "enum": ["", "fail", "wait"])")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
@@ -227,8 +231,13 @@ DK_JOB_STATUS("held_since", held_since, Time, 9, kNotSensitive,
     "Present while the job is on hold.")
 DK_JOB_STATUS("held_until", held_until, Time, 9, kNotSensitive,
     "Present if the hold ends by itself.")
-// Unlike the other computed fields, it is stored in the definition.
-DK_JOB_STATUS("is_confined", is_confined, Boolean, 9, kNotSensitive | kReadByNodes,
+DK_JOB_STATUS("cluster_timezone", cluster_timezone, Text, 12, kNotSensitive | kInDefinition,
+    "Present if the job has local times and no `timezone`: the zone of its cluster.")
+DK_JOB_STATUS("disabled_by_file", disabled_by_file, Boolean, 12, kNotSensitive | kInDefinition,
+    "Present if a job file has disabled the job, so that a file without `disabled` enables it.")
+DK_JOB_STATUS("dropped_setting", dropped_setting, Text, 12, kInDefinition,
+    "Present if the job's runs leave out a part of `executor_config`: what, and how to fix it.")
+DK_JOB_STATUS("is_confined", is_confined, Boolean, 9, kNotSensitive | kReadByNodes | kInDefinition,
     "Present if a confined token saved the job with file settings. These cannot name the "
     "credentials of a node.")
 

@@ -41,6 +41,7 @@ TypeSample sample_of(FieldType type) {
     case Backoff: return {"object", R"({"delay":"1s","factor":3,"max_delay":"9s","jitter":0.5})"};
     case Inputs: return {"object", R"({"A":{"required":true,"default":"b","options":["b"]}})"};
     case Secrets: return {"JobSecrets", R"({"env":{"A":"b"},"config":{"c":"d"}})"};
+    case Count: return {"integer", "2"};
     case Needs: return {"array", R"([{"job":"a","within":"5s","max_wait":"9s"}])"};
   }
   return {};
@@ -66,12 +67,14 @@ std::string openapi_type_of(const boost::json::value& property) {
 }
 
 TEST(JobFields, match_the_protobuf_messages) {
-  FieldNames stored{"uid", "revision", "schedule_revision", "changed_at", "changed_by"};
-  FieldNames sent{"uid",          "revision",    "schedule_revision", "version",
-                  "last_instant", "open_groups", "empty_maps",        "decided_until"};
+  FieldNames stored{"uid",        "revision",   "schedule_revision",
+                    "changed_at", "changed_by", "has_version12_defaults"};
+  FieldNames sent{"uid",        "revision",      "schedule_revision",
+                  "version",    "last_instant",  "open_groups",
+                  "empty_maps", "decided_until", "has_version12_defaults"};
   for (const JobField& field : job_fields()) {
     const auto name = std::string(field.member) + (field.type == FieldType::Interval ? "_ns" : "");
-    if (field.has(kComputed) && !field.has(kReadByNodes)) {
+    if (field.has(kComputed) && !field.has(kInDefinition)) {
       const std::string in_state = name.starts_with("held_")              ? "hold"
                                    : name.starts_with("failed_pipeline_") ? "pipelines"
                                                                           : name;

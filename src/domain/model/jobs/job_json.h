@@ -17,15 +17,23 @@
 
 namespace dkron::model {
 
+// The ignored parts of a job for which its reader refuses it. They are then not among the warnings.
+struct Refusals {
+  // Any unknown or repeated field. Otherwise only a second job, and a near miss with a value,
+  // because clients of Dkron 4 send unrelated and empty fields.
+  bool is_strict = false;
+  std::vector<std::string> texts{};
+};
+
 // Reads one job. Computed members that a client sends are ignored unless `take_computed` (restore).
 // Errors are TooLarge, or InvalidArgument with a cause such as `retries must be a whole number`.
 // `warnings` gets a sentence for the first few parts that are ignored: unknown and repeated fields,
 // and text after the job. Byte order marks and UTF-16 are understood.
 Result<Job> parse_job(std::string_view json, bool take_computed = false,
-                      std::vector<std::string>* warnings = nullptr);
+                      std::vector<std::string>* warnings = nullptr, Refusals* refusals = nullptr);
 // The same for one job of a JobFile.
 Result<Job> read_job(const codec::JsonValue& value, bool take_computed,
-                     std::vector<std::string>* warnings = nullptr);
+                     std::vector<std::string>* warnings = nullptr, Refusals* refusals = nullptr);
 
 // Whether parse_job() replaces invalid UTF-8 or an unpaired surrogate with U+FFFD.
 bool has_malformed_characters(std::string_view json);

@@ -85,7 +85,7 @@ enum class ProtoShape : std::uint8_t { Scalar, Nanoseconds, Repeated, Message, D
 
 constexpr ProtoShape shape_of(FieldType type) {
   using enum FieldType;
-  if (type == Text || type == Boolean || type == Number) return ProtoShape::Scalar;
+  if (type == Text || type == Boolean || type == Number || type == Count) return ProtoShape::Scalar;
   if (type == List || type == Codes || type == Inputs || type == Needs) return ProtoShape::Repeated;
   if (type == CatchUp || type == Backoff || type == Secrets) return ProtoShape::Message;
   return type == Interval ? ProtoShape::Nanoseconds : ProtoShape::Different;
@@ -95,6 +95,10 @@ constexpr ProtoShape shape_of(FieldType type) {
 // `message` has no settings yet. Setting an empty string there would allocate it.
 void encode_settings(const auto& job, auto* message) {
   message->set_is_confined(job.is_confined);
+  message->set_has_version12_defaults(!job.has_former_defaults);
+  message->set_disabled_by_file(job.disabled_by_file);
+  if (!job.cluster_timezone.empty()) message->set_cluster_timezone(job.cluster_timezone);
+  if (!job.dropped_setting.empty()) message->set_dropped_setting(job.dropped_setting);
 #define DK_JOB_SETTING(key, field, type, ...)                                                      \
   if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
     if (is_nonzero(job.field)) message->set_##field(job.field);                                    \
@@ -110,6 +114,10 @@ void encode_settings(const auto& job, auto* message) {
 // `job` points to a Job that has no settings yet.
 void decode_settings(const auto& message, auto* job) {
   job->is_confined = message.is_confined();
+  job->has_former_defaults = !message.has_version12_defaults();
+  job->disabled_by_file = message.disabled_by_file();
+  if (!message.cluster_timezone().empty()) job->cluster_timezone = message.cluster_timezone();
+  if (!message.dropped_setting().empty()) job->dropped_setting = message.dropped_setting();
 #define DK_JOB_SETTING(key, field, type, ...)                                                      \
   if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
     if (job->field != message.field()) job->field = message.field();                               \

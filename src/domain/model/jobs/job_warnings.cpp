@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "domain/model/jobs/job_defaults.h"
 #include "domain/model/mail_addresses.h"
 #include "domain/model/news.h"
 #include "lib/base/text/ascii.h"
@@ -188,19 +189,10 @@ std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& s
   return warnings;
 }
 
-bool names_scheduled_time(const Job& job) {
-  return job.executor_config && std::ranges::any_of(*job.executor_config, [](const auto& setting) {
-           return setting.second.contains("DKRON_SCHEDULED_AT") ||
-                  setting.second.contains("DKRON_PIPELINE_SCHEDULED_AT");
-         });
-}
-
 std::string find_must_succeed_notice(const Job& job) {
-  if (!job.must_succeed.empty() || (job.dependent_jobs.empty() && !names_scheduled_time(job)))
+  if (!job.must_succeed.empty() || job.dependent_jobs.empty() || must_each_succeed(job) ||
+      !recurs(job.is_child(), job.schedule))
     return "";
-  const bool recurs =
-      !job.is_child() && job.schedule != "@manually" && !is_one_time_schedule(job.schedule);
-  if (!recurs || (job.missed_runs && job.missed_runs->policy == MissedPolicy::All)) return "";
   return "a later success makes up for a failed or missed time; if each time must be done, set "
          "must_succeed to each, and otherwise to latest";
 }
@@ -208,16 +200,6 @@ std::string find_must_succeed_notice(const Job& job) {
 std::vector<std::string> job_notices(const Job& job,
                                      const std::function<bool()>& has_limited_node) {
   std::vector<std::string> notices;
-  if (accepts_any_http_status(job)) {
-    notices.emplace_back(
-        "any HTTP status counts as a success, even 500; set expectCode to 2xx in executor_config");
-  }
-  if (!job.concurrency_key.empty() && job.concurrency == "forbid" && job.must_succeed != "each" &&
-      !job.is_child() && job.schedule != "@manually") {
-    notices.emplace_back(
-        "a time at which another job holds the concurrency_key is skipped and needs no attention, "
-        "even if that happens every time; to wait instead, set concurrency to queue");
-  }
   const std::string limit = describe_wait_limit(job);
   if (limit.empty()) return notices;
   const std::string_view wait = describe_possible_wait(job, has_limited_node && has_limited_node());

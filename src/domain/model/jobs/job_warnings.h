@@ -15,9 +15,7 @@ namespace dkron::model {
 std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& server_zone,
                                       Instant now);
 
-// Whether its command or request uses the scheduled time, so that each time is different work.
-bool names_scheduled_time(const Job& job);
-// For a cluster that has the list of owed work. Empty if there is nothing to suggest.
+// For the root of a pipeline. Empty if there is nothing to suggest.
 std::string find_must_succeed_notice(const Job& job);
 
 // Advice on a setting that works, but may surprise. Unlike a warning, it fails no strict check.

@@ -8,6 +8,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/secrets.h"
 #include "domain/model/unicode.h"
+#include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/numbers.h"
@@ -22,6 +23,7 @@ using codec::JsonValue;
 using codec::ValueKind;
 
 constexpr std::size_t kUnknownMembersTold = 8;
+constexpr std::size_t kUnknownMembersCompared = 64;
 constexpr Instant kLastInstant = Instant::from_unix(Instant::kLastSeconds, 999'999'999);
 
 // Malformed bytes become U+FFFD, since rows and answers hold valid UTF-8 only.
@@ -314,6 +316,10 @@ template <FieldType kType, class Value>
 Result<void> read_as(const JsonValue& value, std::string_view name, Value* out) {
   if constexpr (kType == FieldType::Config) return read_executor_config(value, name, out);
   if constexpr (kType == FieldType::Codes) return read_settings(value, name, out);
+  if constexpr (kType == FieldType::Count) {
+    DK_ASSIGN(*out, setting_text(value, name));
+    return {};
+  }
   return read(value, name, out);
 }
 
@@ -331,22 +337,27 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
 // Reports the parts of a job that reading ignores.
 class IgnoredParts {
  public:
-  explicit IgnoredParts(std::vector<std::string>* warnings) : warnings_(warnings) {}
+  IgnoredParts(std::vector<std::string>* warnings, Refusals* refusals)
+      : warnings_(warnings), refusals_(refusals) {}
 
-  void add_unknown(const std::string& path) {
-    if (has_capacity()) warnings_->push_back(unknown_field_warning(path));
+  void add_unknown(const std::string& path, const JsonValue& value) {
+    // Comparing names takes time, and a request can have very many.
+    if (warnings_ == nullptr || ++unknown_ > kUnknownMembersCompared) return;
+    const std::string_view closest = find_closest(path);
+    const std::string field = "unknown field " + go::quote(path);
+    const std::string hint = closest.empty() ? "" : "; did you mean " + go::quote(closest) + "?";
+    if (is_strict() || (refusals_ != nullptr && has_value(value) && is_near_miss(path, closest)))
+      return refuse(field + hint);
+    if (has_capacity()) warnings_->push_back(field + " is ignored" + hint);
   }
   void add_repeated(const std::string& path) {
-    if (has_capacity())
-      warnings_->push_back("field " + go::quote(path) +
-                           " is repeated; only the last value is used");
+    const std::string field = "field " + go::quote(path) + " is repeated";
+    if (is_strict()) return refuse(field);
+    if (has_capacity()) warnings_->push_back(field + "; only the last value is used");
   }
 
   // `value` has been read without an error, which bounds its depth.
   void search(const std::string& path, const JsonValue& value) {
-    static constexpr std::string_view kNestedFields[] = {"missed_runs.policy", "missed_runs.window",
-                                                         "retry.delay",        "retry.max_delay",
-                                                         "retry.factor",       "retry.jitter"};
     if (warnings_ == nullptr || !value.is(ValueKind::Map)) return;
     const bool has_fixed_fields = path == "missed_runs" || path == "retry";
     std::set<std::string> keys;
@@ -359,7 +370,7 @@ class IgnoredParts {
     for (const auto& [key, entry] : fields_of(value)) {
       const std::string inner = path_to(path, key);
       if (has_fixed_fields && std::ranges::count(kNestedFields, inner) == 0) {
-        add_unknown(inner);
+        add_unknown(inner, entry);
       } else if (path != "executor_config") {
         search(inner, entry);
       } else if ((entry.is(ValueKind::List) || entry.is(ValueKind::Map)) && key != "headers" &&
@@ -371,6 +382,24 @@ class IgnoredParts {
   }
 
  private:
+  static constexpr std::string_view kNestedFields[] = {"missed_runs.policy", "missed_runs.window",
+                                                       "retry.delay",        "retry.max_delay",
+                                                       "retry.factor",       "retry.jitter"};
+
+  static std::string_view find_closest(const std::string& path) {
+    const auto* nested = std::ranges::find_if(
+        kNestedFields, [&path](std::string_view name) { return is_near_miss(path, name); });
+    return nested == std::end(kNestedFields) ? find_closest_field(path) : *nested;
+  }
+  static bool has_value(const JsonValue& value) {
+    if (value.is(ValueKind::List) || value.is(ValueKind::Map)) return value.begin() != value.end();
+    const std::string text = value.text();
+    return !text.empty() && text != "false" && text != "0";
+  }
+  bool is_strict() const { return refusals_ != nullptr && refusals_->is_strict; }
+  void refuse(std::string text) {
+    if (refusals_->texts.size() < kUnknownMembersTold) refusals_->texts.push_back(std::move(text));
+  }
   static std::string path_to(const std::string& path, const std::string& key) {
     return path + "." + utf8(key.substr(0, kNameLimitBytes));
   }
@@ -381,7 +410,9 @@ class IgnoredParts {
   }
 
   std::vector<std::string>* warnings_;
+  Refusals* refusals_;
   std::size_t count_ = 0;
+  std::size_t unknown_ = 0;
 };
 
 // Names match without regard to case. A job that cannot fit kJobLimitBytes is refused before it
@@ -396,7 +427,7 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
                                            : std::string(key.raw().substr(1, kNameLimitBytes)));
     if (find_job_field(name) == nullptr) {
       // The ID repeats the name, and the API adds a job's troubles on request.
-      if (name != "id" && name != "troubles") ignored->add_unknown(name);
+      if (name != "id" && name != "troubles") ignored->add_unknown(name, entry);
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);
     }
@@ -412,17 +443,18 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
 }
 
 Result<void> fill_job(const JsonValue& value, bool take_computed,
-                      std::vector<std::string>* warnings, Job* job) {
+                      IgnoredParts ignored, Job* job) {
   if (!value.is(ValueKind::Map)) {
     return invalid("a job must be an object, not " + std::string(kind_name(value)));
   }
-  IgnoredParts ignored(warnings);
   DK_ASSIGN(const auto fields, known_fields_of(value, &ignored));
   Job computed;
   for (const auto& [name, entry] : fields) {
     DK_TRY(read_member(job, &computed, name, entry));
     ignored.search(name, entry);
   }
+  job->cluster_timezone = std::move(computed.cluster_timezone);
+  job->disabled_by_file = computed.disabled_by_file;
   if (take_computed) {
     job->success_count = computed.success_count;
     job->error_count = computed.error_count;
@@ -440,6 +472,7 @@ struct Body {
   codec::SourceText source;
   JsonValue value;
   std::optional<TextPosition> more;  // Where further text starts.
+  bool has_second_job = false;
 };
 
 Result<Body> read_body(std::string_view bytes) {
@@ -449,7 +482,8 @@ Result<Body> read_body(std::string_view bytes) {
   DK_ASSIGN(const auto value, codec::read_json_value(text, &offset));
   if (!value) return invalid("the request body is empty");
   return Body{std::move(source), *value,
-              offset < text.size() ? std::optional(position_in(text, offset)) : std::nullopt};
+              offset < text.size() ? std::optional(position_in(text, offset)) : std::nullopt,
+              text.find('{', offset) != text.npos};
 }
 
 constexpr std::string_view kInputs[] = {"env", "args", "payload"};
@@ -487,22 +521,26 @@ Result<void> read_input(const JsonValue& value, std::string_view name, RunInputs
 }  // namespace
 
 Result<Job> read_job(const JsonValue& value, bool take_computed,
-                     std::vector<std::string>* warnings) {
+                     std::vector<std::string>* warnings, Refusals* refusals) {
+  DK_ASSERT(refusals == nullptr || warnings != nullptr);
   Result<Job> job(std::in_place);  // It is expensive to move.
-  if (auto filled = fill_job(value, take_computed, warnings, &*job); !filled)
+  if (auto filled = fill_job(value, take_computed, {warnings, refusals}, &*job); !filled)
     job = fail(std::move(filled.error()));
   return job;
 }
 
 Result<Job> parse_job(std::string_view text, bool take_computed,
-                      std::vector<std::string>* warnings) {
+                      std::vector<std::string>* warnings, Refusals* refusals) {
   DK_ASSIGN(const auto body, read_body(text));
-  if (body.more && warnings != nullptr) {
+  if (body.has_second_job && refusals != nullptr) {
+    refusals->texts.push_back(body.more.value_or(TextPosition()).to_string() +
+                              ": only the first job is read; send one job in each request");
+  } else if (body.more && warnings != nullptr) {
     warnings->push_back(
         body.more->to_string() +
-        ": the text after the first job is ignored; send several jobs to /v1/restore");
+        ": the text after the job is ignored");
   }
-  return body.value.is(ValueKind::Null) ? Job{} : read_job(body.value, take_computed, warnings);
+  return body.value.is(ValueKind::Null) ? Job{} : read_job(body.value, take_computed, warnings, refusals);
 }
 
 bool has_malformed_characters(std::string_view json) {

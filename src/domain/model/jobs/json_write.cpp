@@ -2,6 +2,7 @@
 #include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::model {
 namespace {
@@ -68,6 +69,9 @@ void write_job_field(JsonWriter& json, RawJson name, const Value& value) {
   json.key(name);
   if ((kType == FieldType::Time || kType == FieldType::List) && !is_nonzero(value)) {
     json.value(nullptr);
+  } else if constexpr (kType == FieldType::Count) {
+    const auto count = whole_number<std::uint32_t>(value);
+    count ? json.value(*count) : json.value(value);
   } else {
     write_setting(json, value);
   }

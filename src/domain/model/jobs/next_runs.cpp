@@ -27,7 +27,8 @@ std::optional<Duration> suggest_missed_window(Job job, Instant now) {
   constexpr std::size_t kRunsCompared = 16;
   // A change of daylight saving time must not affect the result, but a timer may need its zone.
   const auto schedule = parse_schedule(job, TimeZone::utc());
-  if (schedule && schedule->kind() == cron::Schedule::Kind::Fields) job.timezone.clear();
+  if (schedule && schedule->kind() == cron::Schedule::Kind::Fields)
+    job.timezone = job.cluster_timezone = "";
   const std::vector<Instant> runs = next_runs(job, TimeZone::utc(), now, kRunsCompared);
   if (runs.empty()) return std::nullopt;
   if (schedule && schedule->kind() == cron::Schedule::Kind::After)

@@ -18,6 +18,7 @@
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/http/http_config.h"
 #include "lib/base/clock.h"
+#include "lib/base/text/go_text.h"
 #include "lib/net/http/capped_body.h"
 #include "lib/net/http/retry_after.h"
 #include "lib/net/http/webhook_signature.h"
@@ -164,7 +165,12 @@ Result<void> prepare(Exchange* exchange) {
   RunContext& context = exchange->context;
   auto plan = plan_http(std::exchange(context.config, {}), context.secrets.config);
   if (!plan) return fail(std::move(plan.error()));
+  if (!plan->file_error.empty()) return invalid(std::move(plan->file_error));
   exchange->plan = std::move(*plan);
+  if (!context.has_former_defaults) {
+    exchange->plan.request.keeps_method = true;
+    exchange->plan.expects_success = true;
+  }
   exchange->mask_patterns = http_mask_patterns(context.secrets, exchange->plan);
   net::FetchOptions& request = exchange->plan.request;
   if (context.inputs != nullptr && context.inputs->payload) request.body = *context.inputs->payload;
@@ -230,6 +236,15 @@ bool is_quick_to_conclude(Exchange& exchange, const Result<net::FetchResult>& an
          size <= kReturnedOutputLimitBytes;
 }
 
+// Empty for any other response. The new address of a secret URL is probably a secret too.
+std::string describe_redirect(const net::FetchResult& answer, const SecretValues& secrets) {
+  const std::string_view location = net::find_header(answer.headers, "Location");
+  if ((answer.status != 301 && answer.status != 302) || location.empty()) return "";
+  return ": the server redirects to " +
+         (secrets.config.contains("url") ? "another address" : go::quote(location.substr(0, 1'024))) +
+         ", which would turn the request into a GET; correct the url";
+}
+
 RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
   RunResult result;
   std::string output = exchange.plan.preamble;
@@ -240,6 +255,7 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
     result.http_status = static_cast<std::uint32_t>(answer->status);
     result.error = check_answer(exchange.plan, answer->status, answer->body);
     if (!result.error.empty()) {
+      result.error += describe_redirect(*answer, exchange.context.secrets);
       result.retry_after =
           net::retry_after(answer->headers, system_clock().wall()).value_or(Duration(0));
     }

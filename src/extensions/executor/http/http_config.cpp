@@ -35,7 +35,6 @@ bool has_roots(const std::string& file) {
          net::find_trust(file) != nullptr;
 }
 
-// What cannot be used is left out with a warning in the output, as Dkron does it.
 void read_tls(const Config& config, HttpPlan* plan) {
   const auto first = config.lower_bound("tls");
   if (first == config.end() || !first->first.starts_with("tls")) return;
@@ -62,7 +61,7 @@ void read_tls(const Config& config, HttpPlan* plan) {
       plan->request.key_file = find_value(config, "tlsCertificateKeyFile");
     } else {
       const Error& error = certificate ? key.error() : certificate.error();
-      warn(plan, "not using client certificate: " + error.message);
+      plan->file_error = "cannot use the client certificate: " + error.message;
     }
   }
   if (find_value(config, "tlsRootCAsFile").empty()) return;
@@ -76,8 +75,8 @@ void read_tls(const Config& config, HttpPlan* plan) {
   if (is_good) {
     plan->request.ca_file = find_value(config, "tlsRootCAsFile");
   } else {
-    warn(plan, "using system root CAs instead of configured CAs: " +
-                   (roots ? "no certificates in file" : roots.error().message));
+    plan->file_error = "cannot use tlsRootCAsFile: " +
+                       (roots ? "it contains no certificates" : roots.error().message);
   }
 }
 
@@ -325,7 +324,8 @@ Result<HttpPlan> plan_http(const Config& config, const Config& secret_config) {
 }
 
 std::string check_answer(const HttpPlan& plan, int status, const std::string& body) {
-  if (plan.expect_code && !code_matches(*plan.expect_code, status)) {
+  if (plan.expect_code ? !code_matches(*plan.expect_code, status)
+                       : plan.expects_success && status / 100 != 2) {
     return "received response code does not match the expected code";
   }
   if (!plan.expect_body) return "";

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "extensions/executor/config_text.h"
+#include "extensions/executor/registry.h"
 #include "lib/net/http/http_client.h"
 
 namespace dkron::executor {
@@ -17,9 +18,12 @@ struct HttpPlan {
   net::FetchOptions request;
   std::string preamble;  // Debug dump and warnings, in front of the body.
   std::optional<std::string> expect_code;
+  bool expects_success = false;  // Without `expect_code`, the status must be 2xx.
   std::optional<std::string> expect_body;
   bool sends_run_headers = true;
   std::vector<std::string> signing_keys;
+  // Why a TLS file cannot be used on this machine. The request must not be sent then.
+  std::string file_error;
 };
 
 // The setting `headers` as "Name: value" lines. It is a JSON array of such lines, or a JSON object.
@@ -27,7 +31,8 @@ std::optional<std::vector<std::string>> parse_header_lines(std::string_view text
 // The setting `timeout`: seconds, or a duration with a unit. Zero means no limit.
 Result<Duration> parse_request_timeout(std::string_view text);
 
-// See Descriptor::warnings and Descriptor::simplify.
+// See Descriptor::dropped, Descriptor::warnings and Descriptor::simplify.
+std::vector<Dropped> find_dropped_in_http(const Config& config);
 std::vector<std::string> http_warnings(const Config& config);
 void simplify_http_settings(Config* config);
 

@@ -18,9 +18,8 @@ std::vector<Setting> http_settings() {
        "verb"},
       {"url", "URL", Text, Required, "The URL to request.", "", false, "uri endpoint"},
       {"expectCode", "Successful status codes", Text, Common,
-       "The status codes that count as success, such as 200,204 or 200-299 or 2xx. By default, all "
-       "do.",
-       "", false, "status statusCode expectedCode expectStatus expected_status"},
+       "The status codes that count as success, such as 200,204 or 200-299 or 2xx.", "2xx", false,
+       "status statusCode expectedCode expectStatus expected_status"},
       {"expectBody", "Expected body", Text, Rare,
        "A regular expression (RE2) that must match part of the response body."},
       {"headers", "Headers", Text, Rare,
@@ -41,8 +40,7 @@ std::vector<Setting> http_settings() {
       file_setting(
           "tlsRootCAsFile", "CA file",
           "A PEM file with the CA certificates used to verify the server. The default is the "
-          "system's. As in Dkron 4, they are also used if the file is missing or invalid, with a "
-          "warning in the output."),
+          "system's."),
       file_setting("tlsCertificateFile", "Client certificate file",
                    "A PEM file with a client certificate."),
       file_setting("tlsCertificateKeyFile", "Client key file",
@@ -106,6 +104,7 @@ Descriptor http_descriptor(net::Loop& loop) {
       .has_linear_checks = [](const Config& config) { return !config.contains("expectBody"); },
       .validate = validate_http,
       .check_plan = check_http_plan,
+      .dropped = find_dropped_in_http,
       .warnings = http_warnings,
       .check_inputs = check_http_inputs,
   };

@@ -19,55 +19,63 @@ void check_request_line(const Config& config, std::vector<std::string>* warnings
     warnings->emplace_back("url is sent as written; templates and variables are not expanded");
 }
 
-void check_header_lines(const Config& config, std::vector<std::string>* warnings) {
+void add_dropped_headers(const Config& config, std::vector<Dropped>* dropped) {
   const std::string_view text = find_value(config, "headers");
-  if (text.empty()) return;
+  if (go::trim_space(text).empty() || text == "null") return;
   const auto lines = parse_header_lines(text);
   if (!lines) {
-    warnings->emplace_back(
-        R"(headers is not understood, so none are sent; write JSON such as ["Accept: */*"])");
-    return;
+    return dropped->push_back(
+        {"headers",
+         R"(headers is not understood, so none are sent; write JSON such as ["Accept: */*"])"});
   }
   if (std::ranges::any_of(*lines, [](const std::string& line) {
         return !line.empty() && line.find(':') == line.npos;
       })) {
-    warnings->emplace_back("a header without a colon is dropped; write each as \"Name: value\"");
+    dropped->push_back(
+        {"headers", "a header without a colon is dropped; write each as \"Name: value\""});
   }
   const bool has_authorization = std::ranges::any_of(*lines, [](const std::string& line) {
     return ascii_lower(line).starts_with("authorization:");
   });
-  if (has_authorization && !find_value(config, "username").empty())
-    warnings->emplace_back(
-        "the Authorization header overrides username and password; set only one");
+  if (has_authorization && !find_value(config, "username").empty()) {
+    dropped->push_back(
+        {"username", "the Authorization header overrides username and password; set only one"});
+  }
 }
 
-void check_pairs(const Config& config, std::vector<std::string>* warnings) {
+void add_dropped_halves(const Config& config, std::vector<Dropped>* dropped) {
   static constexpr std::pair<std::string_view, std::string_view> kNeeds[] = {
       {"password", "username"},
       {"tlsCertificateFile", "tlsCertificateKeyFile"},
       {"tlsCertificateKeyFile", "tlsCertificateFile"}};
   for (const auto& [key, needed] : kNeeds) {
-    if (!find_value(config, key).empty() && find_value(config, needed).empty())
-      warnings->push_back(std::string(key) + " is ignored; also set " + std::string(needed));
+    if (find_value(config, key).empty() || !find_value(config, needed).empty()) continue;
+    dropped->push_back(
+        {std::string(key), std::string(key) + " is ignored; also set " + std::string(needed)});
   }
   if (!find_value(config, "body").empty() && !find_value(config, "bodyBase64").empty())
-    warnings->emplace_back("bodyBase64 overrides body; set only one");
+    dropped->push_back({"body", "bodyBase64 overrides body; set only one"});
 }
 
 }  // namespace
 
+std::vector<Dropped> find_dropped_in_http(const Config& config) {
+  std::vector<Dropped> dropped;
+  add_dropped_headers(config, &dropped);
+  add_dropped_halves(config, &dropped);
+  if (!parse_request_timeout(find_value(config, "timeout"))) {
+    dropped.push_back({"timeout",
+                       "timeout is not understood, so it is 30 seconds; write seconds, or a "
+                       "duration such as 10m"});
+  }
+  return dropped;
+}
+
 std::vector<std::string> http_warnings(const Config& config) {
   std::vector<std::string> warnings;
   check_request_line(config, &warnings);
-  check_header_lines(config, &warnings);
-  check_pairs(config, &warnings);
-  const std::string_view timeout = find_value(config, "timeout");
-  if (!parse_request_timeout(timeout)) {
-    warnings.emplace_back(
-        "timeout is not understood, so it is 30 seconds; write seconds, or a duration such as 10m");
-  } else if (go::trim_space(timeout).starts_with('-')) {
+  if (go::trim_space(find_value(config, "timeout")).starts_with('-'))
     warnings.emplace_back("a negative timeout means no limit; write 0 for that");
-  }
   const std::string_view expected = find_value(config, "expectCode");
   const auto codes = CodeSet::parse(expected, true);
   if (codes && !expected.empty() &&

@@ -43,7 +43,7 @@ std::vector<Setting> rabbitmq_settings() {
       {"message.content_type", "Content type", Text, Rare, "The message's MIME type.",
        "text/plain"},
       {"message.delivery_mode", "Delivery mode", Integer, Rare,
-       "2 makes the message persistent. With 0 or 1, it is transient.", "0"},
+       "2 makes the message persistent. With 0 or 1, it is transient.", "2"},
       {"message.messageId", "Message ID", Text, Rare,
        "The message's ID. The default is the value of DKRON_RUN_ID."},
       {"message.correlation_id", "Correlation ID", Text, Rare, "The message's correlation ID."},

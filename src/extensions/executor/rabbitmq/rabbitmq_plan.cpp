@@ -98,7 +98,7 @@ Result<void> read_rabbit_properties(const RunContext& context, RabbitMessage* me
   const auto expiration =
       read_number(config, "message.expiration", std::numeric_limits<std::uint32_t>::max());
   if (!expiration) return fail(expiration.error());
-  message->delivery_mode = static_cast<std::uint8_t>(mode_number->value_or(0));
+  message->delivery_mode = static_cast<std::uint8_t>(mode_number->value_or(2));
   message->priority = static_cast<std::uint8_t>(priority->value_or(0));
   if (*expiration) message->expiration = std::to_string(**expiration);
   message->content_type = find_value(config, "message.content_type");

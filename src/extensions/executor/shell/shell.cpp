@@ -26,7 +26,8 @@ constexpr int kInterruptedCode = 128 + SIGTERM;
 
 // Behind `sh -c text` the first argument is $0.
 void take_inputs(const model::RunInputs& inputs, ShellPlan* plan) {
-  if (plan->is_shell_text && !inputs.args.empty()) plan->argv.emplace_back("sh");
+  if (plan->is_shell_text && !plan->has_name_argument && !inputs.args.empty())
+    plan->argv.emplace_back("sh");
   plan->argv.insert(plan->argv.end(), inputs.args.begin(), inputs.args.end());
   if (inputs.payload) plan->input = *inputs.payload;
 }
@@ -323,6 +324,15 @@ std::vector<std::string> base_environment(const ShellOptions& options) {
   return entries;
 }
 
+// The PATH that the job itself sets, if any.
+std::string own_path(const ShellPlan& plan, const SecretValues& secrets) {
+  if (const auto secret = secrets.env.find("PATH"); secret != secrets.env.end())
+    return secret->second;
+  const auto entry = std::find_if(plan.env.rbegin(), plan.env.rend(),
+                                  [](const std::string& one) { return one.starts_with("PATH="); });
+  return entry == plan.env.rend() ? "" : entry->substr(entry->find('=') + 1);
+}
+
 class ShellRun final : public Run {
  public:
   explicit ShellRun(std::shared_ptr<ShellProcess> process) : process_(std::move(process)) {}
@@ -359,6 +369,8 @@ class ShellExecutor final : public Executor {
     auto process = std::make_shared<ShellProcess>(loop_, memory_, options_.kill_patience,
                                                   std::move(text), std::move(events));
     auto plan = plan_shell(context.config, options_);
+    if (plan && plan->drops_command && !context.has_former_defaults)
+      plan = invalid("the job was not started: " + describe_cut(plan->lossy_operator));
     if (!plan) {
       process->fail_later(plan.error().message);
       return std::make_unique<ShellRun>(std::move(process));
@@ -372,6 +384,7 @@ class ShellExecutor final : public Executor {
     process->mask_start_failure(start_failure_patterns(context.secrets, *plan));
     if (context.inputs != nullptr) take_inputs(*context.inputs, &*plan);
     command.argv = std::move(plan->argv);
+    if (!context.has_former_defaults) command.search_path = own_path(*plan, context.secrets);
     command.environment = make_environment(
         plan->user.empty() ? inherited_ : without_user_variables(inherited_), plan->env, context);
     // A job that sets the variable itself keeps its value.

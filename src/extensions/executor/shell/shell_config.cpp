@@ -6,6 +6,7 @@
 
 #include "extensions/executor/run_environment.h"
 #include "extensions/executor/shell/memory_limit.h"
+#include "extensions/executor/shell/pipefail.h"
 #include "extensions/executor/shell/shell_words.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
@@ -56,7 +57,9 @@ Result<void> read_own_keys(const Config& config, ShellPlan* plan) {
 Result<void> read_command(const Config& config, const ShellOptions& options, ShellPlan* plan) {
   const std::string command(find_value(config, "command"));
   if (is_on(config, "shell")) {
-    plan->argv = {"/bin/sh", "-c", command};
+    plan->has_name_argument = needs_pipefail(config);
+    plan->argv = {"/bin/sh", "-c", plan->has_name_argument ? std::string(kPipefailScript) : command};
+    if (plan->has_name_argument) plan->argv.insert(plan->argv.end(), {"sh", command, "sh"});
     plan->is_shell_text = true;
     return {};
   }
@@ -65,6 +68,7 @@ Result<void> read_command(const Config& config, const ShellOptions& options, She
   if (split->words.empty()) return invalid("shell: Command missing");
   plan->argv = std::move(split->words);
   plan->was_cut = split->was_cut;
+  plan->drops_command = split->drops_command;
   plan->lossy_operator = std::move(split->lossy_operator);
   return {};
 }

@@ -19,6 +19,8 @@ struct ShellPlan {
   bool is_shell_text = false;    // argv is that of `sh -c`.
   bool was_cut = false;          // By an unquoted shell operator, which needs `shell`.
   std::string lossy_operator;    // See ShellWords.
+  bool drops_command = false;
+  bool has_name_argument = false;  // argv already has the $0 of the shell.
   std::vector<std::string> env;  // The entries of `env`, in their order.
   std::string working_directory;
   std::string input;
@@ -34,7 +36,8 @@ struct ShellPlan {
 // For a job that is saved. What Dkron accepts stays accepted; the texts for `timeout` are its own.
 Result<void> validate_shell(const Config& config, const ShellOptions& options);
 
-// See Descriptor::warnings.
+// See Descriptor::warnings and Descriptor::dropped.
+std::vector<Dropped> find_dropped_in_shell(const Config& config, const ShellOptions& options);
 std::vector<std::string> shell_warnings(const Config& config, const ShellOptions& options);
 // Says that the command ends at this operator, and what to do.
 std::string describe_cut(std::string_view shell_operator);

@@ -15,6 +15,10 @@ std::vector<Setting> shell_settings() {
        "cmd script args arguments"},
       {"shell", "Run in a shell", Boolean, Common,
        "Use /bin/sh -c. Needed for pipes, redirection, variables and wildcards.", "false"},
+      {"pipefail", "Fail if a part of a pipe fails", Boolean, Rare,
+       "With a shell, a pipe fails if any of its commands does. If /bin/sh cannot do that, the "
+       "command runs in bash.",
+       "true"},
       {"strict", "Reject shell operators", Boolean, Rare,
        "Reject the job if it contains a shell operator but does not run in a shell.", "false"},
       {"env", "Environment", Text, Rare,
@@ -71,6 +75,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
             const auto plan = plan_shell(config, options);
             return plan ? Result<void>() : fail(plan.error());
           },
+      .dropped = [options](const Config& config) { return find_dropped_in_shell(config, options); },
       .warnings = [options](const Config& config) { return shell_warnings(config, options); },
       .check_inputs = check_environment_inputs,
   };

@@ -3,6 +3,7 @@
 #include <cctype>
 #include <map>
 
+#include "extensions/executor/run_environment.h"
 #include "extensions/executor/shell/shell_config.h"
 #include "extensions/executor/shell/shell_words.h"
 #include "lib/base/text/base64.h"
@@ -43,7 +44,6 @@ void check_words(const ShellWords& split, std::vector<std::string>* warnings) {
   static constexpr std::string_view kBuiltins[] = {"cd",   "export", "source", ".",    "exec",
                                                    "set",  "ulimit", "umask",  "if",   "for",
                                                    "exit", "eval",   "while",  "unset"};
-  if (!split.lossy_operator.empty()) warnings->push_back(describe_cut(split.lossy_operator));
   for (const auto& [character, effect] : kEffects) {
     if (split.literal_syntax.contains(character))
       warnings->push_back(std::string(effect) + std::string(kUseShell));
@@ -112,25 +112,32 @@ void check_variable(std::string_view entry, bool is_list, std::vector<std::strin
 }
 
 void check_environment(const ShellPlan& plan, bool is_list, std::vector<std::string>* warnings) {
-  std::string_view previous;
-  bool is_reported = false;
   std::map<std::string_view, int> counts;
   for (const std::string_view entry : plan.env) {
-    if (entry.find('=') != entry.npos) {
+    if (!entry.contains('=')) continue;
+    const std::string_view name = entry.substr(0, entry.find('='));
+    check_variable(entry, is_list, warnings);
+    if (++counts[name] == 2) {
+      warnings->push_back("env: " + go::quote(name.substr(0, 64)) +
+                          " is set twice; if a value contains commas, write env as a JSON object");
+    }
+  }
+}
+
+void add_cut_variables(const std::vector<std::string>& env, std::vector<Dropped>* dropped) {
+  std::string_view previous;
+  bool is_reported = false;
+  for (const std::string_view entry : env) {
+    if (entry.contains('=')) {
       previous = entry.substr(0, std::min<std::size_t>(entry.find('='), 64));
       is_reported = false;
-      check_variable(entry, is_list, warnings);
-      if (++counts[entry.substr(0, entry.find('='))] == 2) {
-        warnings->push_back(
-            "env: " + go::quote(previous) +
-            " is set twice; if a value contains commas, write env as a JSON object");
-      }
-    } else if (!std::exchange(is_reported, true)) {
-      warnings->push_back(
-          previous.empty() ? "env: an entry without = is dropped; write A=1,B=2"
-                           : "env: the value of " + go::quote(previous) +
-                                 " is cut at its first comma; write env as a JSON object, as in {" +
-                                 go::quote(previous) + R"(: "a,b,c"})");
+    } else if (!go::trim_space(entry).empty() && !std::exchange(is_reported, true)) {
+      dropped->push_back(
+          {"env", previous.empty()
+                      ? "env: an entry without = is dropped; write A=1,B=2"
+                      : "env: the value of " + go::quote(previous) +
+                            " is cut at its first comma; write env as a JSON object, as in {" +
+                            go::quote(previous) + R"(: "a,b,c"})"});
     }
   }
 }
@@ -140,6 +147,19 @@ void check_environment(const ShellPlan& plan, bool is_list, std::vector<std::str
 std::string describe_cut(std::string_view shell_operator) {
   return "the command ends at " + go::quote(shell_operator) + ", and the rest is dropped" +
          std::string(kUseShell);
+}
+
+std::vector<Dropped> find_dropped_in_shell(const Config& config, const ShellOptions& options) {
+  std::vector<Dropped> dropped;
+  const std::string_view command = find_value(config, "command");
+  if (command.find_first_of(";&|<>") != command.npos &&
+      !go::parse_bool(find_value(config, "shell")).value_or(false)) {
+    const auto split = split_shell_words(command, options.words_of_4_0);
+    if (split && !split->lossy_operator.empty())
+      dropped.push_back({"command", describe_cut(split->lossy_operator), split->drops_command});
+  }
+  if (const auto env = parse_env(find_value(config, "env"))) add_cut_variables(*env, &dropped);
+  return dropped;
 }
 
 std::vector<std::string> shell_warnings(const Config& config, const ShellOptions& options) {

@@ -10,6 +10,26 @@ namespace {
 
 enum class Quote { None, Single, Double, Back, BackDouble, BackSingle, Dollar };
 
+// Whether a shell would find another command in `rest`, which starts with an operator.
+bool has_further_command(std::string_view rest) {
+  char quote = 0;
+  for (std::size_t i = 0; i < rest.size(); ++i) {
+    const char c = rest[i];
+    if (c == '\\' && quote != '\'') {
+      ++i;
+    } else if (quote != 0) {
+      if (c == quote) quote = 0;
+    } else if (c == '\'' || c == '"') {
+      quote = c;
+    } else if ((c == '>' || c == '<') && rest.substr(i + 1).find_first_of("&|") == 0) {
+      ++i;
+    } else if (std::string_view(";&|\n").contains(c) && !rest.substr(i).starts_with("&>")) {
+      return rest.find_first_not_of(";&| \t\r\n", i) != rest.npos;
+    }
+  }
+  return false;
+}
+
 class Splitter {
  public:
   explicit Splitter(bool letters_only) : letters_only_(letters_only) {}
@@ -29,6 +49,7 @@ class Splitter {
       }
       note_syntax(line.substr(i));
       if (!take(line[i])) return broken();
+      if (result_.was_cut) result_.drops_command = has_further_command(line.substr(i));
     }
     if (is_escaped_ || quote_ != Quote::None) return broken();
     end_word();

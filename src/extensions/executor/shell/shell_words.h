@@ -18,6 +18,7 @@ struct ShellWords {
   bool was_cut = false;
   // That operator, if anything is lost with it.
   std::string lossy_operator{};
+  bool drops_command = false;  // Not only a redirection.
   // What a shell would have acted on, each at most once: `$`, a backquote, `"` for either of them
   // in double quotes, `*` for any pattern, `~`, `#` and a line break. A backslash is listed when a
   // shell would have treated it otherwise.

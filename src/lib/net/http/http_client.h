@@ -53,6 +53,7 @@ struct FetchOptions {
   std::string unix_socket;  // If set, connects to this path instead of the URL's host.
   std::function<void()> on_begin;  // Called when a Fetcher takes the request from its queue.
   bool keeps_body = false;  // A redirect that would drop the body is returned, not followed.
+  bool keeps_method = false;  // So is one that would change the method, except a 303.
 };
 
 struct FetchResult {

@@ -90,7 +90,7 @@ Result<BackfillBody> read_backfill_body(const Exchange& exchange) {
 Result<TimeZone> zone_of_job(const model::Job& job, bool is_leader) {
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule) return invalid(schedule.error().message);
-  if (is_leader || !job.timezone.empty() || job.next.is_zero() ||
+  if (is_leader || !job.timezone.empty() || !job.cluster_timezone.empty() || job.next.is_zero() ||
       schedule->kind() != cron::Schedule::Kind::Fields ||
       schedule->next_after(job.next - nanoseconds(1)) == job.next)
     return schedule->zone();

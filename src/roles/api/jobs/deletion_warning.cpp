@@ -97,6 +97,16 @@ std::vector<std::string> deletion_warnings(std::string_view owner, std::uint64_t
                       is_dry_run ? "would" : "will")};
 }
 
+Result<void> check_nothing_owed(const store::Reader& reader, const std::string& name) {
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  if (!job) return {};
+  DK_ASSIGN(const std::size_t runs, count_runs_that_owe(reader, job->definition));
+  if (runs == 0 && state::owed_times_of(job->state).total() == 0) return {};
+  return fail(ErrorCode::Conflict, fmt::format("job {} still owes work; finish or dismiss what "
+                                               "`dkron owed` lists, or run `dkron job delete {}`",
+                                               name, name));
+}
+
 Result<std::vector<std::string>> read_deletion_warnings(const store::Reader& reader,
                                                         const state::JobIndex& index,
                                                         const std::string& name, bool is_dry_run) {

@@ -19,4 +19,7 @@ Result<std::vector<std::string>> read_deletion_warnings(const store::Reader& rea
                                                         const state::JobIndex& index,
                                                         const std::string& name, bool is_dry_run);
 
+// Conflict if deleting the job would erase owed work.
+Result<void> check_nothing_owed(const store::Reader& reader, const std::string& name);
+
 }  // namespace dkron::api

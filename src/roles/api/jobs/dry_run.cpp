@@ -6,14 +6,19 @@
 #include "coordination/cluster/version_gate.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/command_table.h"
+#include "core/state/definitions/cluster_defaults.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/pools/pools.h"
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_size.h"
+#include "extensions/executor/dropped.h"
 #include "extensions/executor/file_settings.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/deletion_warning.h"
 #include "roles/api/warnings.h"
+#include "roles/leader/jobs/admit_job.h"
 
 namespace dkron::api {
 
@@ -66,6 +71,7 @@ Reply try_delete_job(const Services& services, const ExchangePtr& exchange) {
                                  "/v1/jobs/" + auth::as_one_segment(name), name}));
   return on_worker(services, exchange, [&services, name](const ExchangePtr& e) -> Reply {
     DK_TRY(check_hidden_dependents(services.store.reader(), e->grant(), name));
+    if (e->flag("keep_owed")) DK_TRY(check_nothing_owed(services.store.reader(), name));
     DK_ASSIGN(auto warnings,
               read_deletion_warnings(services.store.reader(), services.index, name, true));
     return on_loop(services, e, [&services, warnings = std::move(warnings)] {
@@ -87,9 +93,33 @@ Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
 
 }  // namespace
 
+model::JobOrigin origin_of(const Exchange& exchange) {
+  return exchange.flag("import") ? model::JobOrigin::CarriedOver : model::JobOrigin::Request;
+}
+
+Result<model::Job> read_sent_job(const Services& services, const Exchange& exchange,
+                                 bool take_computed, std::vector<std::string>* warnings) {
+  model::Refusals refusals;
+  auto job =
+      model::parse_job(exchange.request().body, take_computed, warnings,
+                       origin_of(exchange) == model::JobOrigin::Request ? &refusals : nullptr);
+  if (!job || refusals.texts.empty()) return job;
+  // One error names everything, although the leader checks the executor's settings.
+  for (executor::Dropped& dropped : executor::find_dropped(services.executors, *job))
+    refusals.texts.push_back(std::move(dropped.text));
+  return fail(executor::refuse_drops(refusals.texts).error());
+}
+
 Result<model::JobReview> try_definition(const Services& services, model::Job job,
-                                        std::string_view new_pool) {
+                                        model::JobOrigin origin, std::string_view new_pool) {
   DK_TRY(services.jobs.validate(job));
+  const store::Reader& reader = services.store.reader();
+  DK_ASSIGN(const auto stored, state::find_job_definition(reader, job.name));
+  DK_ASSIGN(const auto cluster, state::read_cluster_defaults(reader, TimeZone::local()));
+  DK_ASSIGN(const auto admitted, leader::admit_job({services.executors, cluster, TimeZone::local(),
+                                                    services.clock.wall(), origin},
+                                                   job, stored ? &*stored : nullptr));
+  job = *admitted.job;
   DK_TRY(model::check_size(job));
   if (!job.pool.empty() && job.pool != new_pool) {
     DK_ASSIGN(const auto pool, state::find_pool(services.store.reader(), job.pool));
@@ -98,6 +128,7 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
   DK_TRY(check_room_in_calendars(services.store.reader(), job));
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
+  if (!admitted.passed_time.is_zero()) job.next = admitted.passed_time;
   return review_job(services, job);
 }
 

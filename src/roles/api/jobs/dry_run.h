@@ -7,14 +7,21 @@
 #include <string>
 #include <vector>
 
+#include "domain/model/jobs/job_defaults.h"
 #include "roles/api/handlers.h"
 
 namespace dkron::api {
 
+// With ?import=true, a job comes from Dkron 4, and keeps its meaning.
+model::JobOrigin origin_of(const Exchange& exchange);
+// Parses the request's body. Fails if a part of it would be lost.
+Result<model::Job> read_sent_job(const Services& services, const Exchange& exchange,
+                                 bool take_computed, std::vector<std::string>* warnings);
+
 // Reviews the job as a save would, or fails as the save would. On a worker thread.
 // `new_pool` need not exist yet.
 Result<model::JobReview> try_definition(const Services& services, model::Job job,
-                                        std::string_view new_pool = {});
+                                        model::JobOrigin origin, std::string_view new_pool = {});
 
 // Gives the exchange the grant that the real route would.
 Result<void> authorize_as(const ExchangePtr& exchange, const auth::Action& action);

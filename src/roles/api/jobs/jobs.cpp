@@ -111,17 +111,23 @@ Reply run_on_create(const Services& services, const ExchangePtr& exchange,
 Reply submit_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
                  std::vector<std::string> warnings) {
   DK_ASSIGN(const auto options, read_write_options(*exchange));
-  auto report = [&services, exchange, asked_at = services.clock.wall(),
+  state::JobRef known;
+  const bool gets_nodes =
+      job->nodes.empty() && !model::has_tags(*job) && !services.index.find(job->name, &known);
+  auto report = [&services, exchange, gets_nodes, asked_at = services.clock.wall(),
                  warnings = std::move(warnings),
                  repeatable = options.repeatable](const Result<model::SharedJob>& saved) -> Reply {
     if (!saved) return fail(as_refusal(saved.error()));
     const model::SharedJob& stored = *saved;
+    if (gets_nodes && stored->nodes == "1")
+      exchange->add_header("X-Dkron-Notice", std::string(model::kOneNodeNotice));
     exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
     if (exchange->flag("runoncreate") && !stored->disabled)
       return run_on_create(services, exchange, stored, repeatable, asked_at, warnings);
     return answer_created(services, exchange, stored, asked_at, warnings);
   };
-  services.control.submit(state::SaveJob{job, options}, on_result(exchange, std::move(report)));
+  services.control.submit(state::SaveJob{job, options, exchange->flag("import")},
+                          on_result(exchange, std::move(report)));
   return Response::later();
 }
 
@@ -144,7 +150,7 @@ Reply try_job(const Services& services, const ExchangePtr& exchange, const model
   return compute(
       services, exchange, true,
       [&services, exchange, job] {
-        return try_definition(services, *job, exchange->query("new_pool"));
+        return try_definition(services, *job, origin_of(*exchange), exchange->query("new_pool"));
       },
       [&services, job,
        warnings = std::move(warnings)](const Result<model::JobReview>& review) -> Reply {
@@ -191,7 +197,7 @@ Reply set_job(const Services& services, const ExchangePtr& exchange,
   const auto warnings = std::make_shared<std::vector<std::string>>();
   return compute(
       services, exchange, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
-      [exchange, warnings] { return model::parse_job(exchange->request().body, true, &*warnings); },
+      [&services, exchange, warnings] { return read_sent_job(services, *exchange, true, &*warnings); },
       [&services, exchange, name_in_path, save, warnings](Result<model::Job>&& job) {
         return set_parsed_job(services, exchange, name_in_path, save, std::move(job), *warnings);
       });
@@ -231,6 +237,7 @@ Reply delete_job(const Services& services, const ExchangePtr& exchange) {
   return on_worker(services, exchange, [&services, options](const ExchangePtr& e) -> Reply {
     auto job = state::require_job(services.store.reader(), e->parameter(0));
     if (!job) return retry_if_missing(services, e, job.error(), loop_handler(services, delete_job));
+    if (e->flag("keep_owed")) DK_TRY(check_nothing_owed(services.store.reader(), job->name));
     DK_ASSIGN(const auto warnings,
               read_deletion_warnings(services.store.reader(), services.index, job->name, false));
     return on_loop(services, e, [&services, e, options, warnings, job = std::move(*job)] {

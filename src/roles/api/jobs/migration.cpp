@@ -101,10 +101,10 @@ std::string verdict_json(const Services& services, const model::Job& job,
 
 Reply validate_job(const Services& services, const ExchangePtr& exchange) {
   std::vector<std::string> warnings;
-  DK_ASSIGN(auto parsed, model::parse_job(exchange->request().body, false, &warnings));
+  DK_ASSIGN(auto parsed, read_sent_job(services, *exchange, false, &warnings));
   // The warnings reveal which secrets exist, so the caller must be allowed to save the job.
   DK_TRY(state::authorize_save(services.store.reader(), exchange->grant(), parsed));
-  const auto review = try_definition(services, parsed);
+  const auto review = try_definition(services, parsed, origin_of(*exchange));
   return on_loop(services, exchange, [&services, job = std::move(parsed), review, warnings] {
     return Response::json(200, verdict_json(services, job, review, warnings));
   });

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "core/state/calendars/calendars.h"
+#include "core/state/definitions/cluster_defaults.h"
 #include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
@@ -57,7 +58,7 @@ std::string describe_repetition(const model::Job& job, const cron::Schedule& sch
     return "";
   const Instant second = found.after + schedule.delay();
   const bool runs_twice = schedule.next_after(second - nanoseconds(1)) == second;
-  const bool has_choice = job.dst_policy.empty() || job.dst_policy == "reference";
+  const bool has_choice = model::dst_policy_of(job) == "reference";
   const auto shown_by = [&zone, &found](Instant clock) {
     return format_rfc3339(found.transition, zone.to_civil(clock).utc_offset_seconds);
   };
@@ -85,6 +86,8 @@ Reply preview(const Services& services, const ExchangePtr& exchange) {
   job.on_closed = exchange->query("on_closed");
   DK_TRY(model::validate(job, TimeZone::local()));
   const store::Reader& reader = services.store.reader();
+  DK_ASSIGN(const auto cluster, state::read_cluster_defaults(reader, TimeZone::local()));
+  model::settle_defaults(cluster, nullptr, model::JobOrigin::Request, &job);
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
       DK_ASSIGN(const auto calendar, state::find_calendar(reader, name));

@@ -4,6 +4,7 @@
 // for that is split into several, parents first. Writes of different trees overlap. Jobs are
 // parsed and reviewed on worker threads.
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -179,6 +180,10 @@ class Restore : public std::enable_shared_from_this<Restore> {
 
   void report_failure(const Write& write) {
     if (write.result->error().code == ErrorCode::OutcomeUnknown) report_.set_outcome_unknown();
+    if (std::ranges::contains(
+            std::array{ErrorCode::Unavailable, ErrorCode::OutcomeUnknown, ErrorCode::Overloaded},
+            write.result->error().code))
+      report_.set_unavailable();
     std::string reason = write.result->error().message;
     if (write.end - write.first > 1)
       reason += " (this job was written together with its parents or dependent jobs)";

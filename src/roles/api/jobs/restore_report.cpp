@@ -43,7 +43,6 @@ void RestoreReport::add_failure(std::string_view job, const std::string& reason)
 }
 
 Response RestoreReport::finish() {
-  // The status is 200 whatever has become of the jobs.
   auth::AuditEvent& audit = exchange_->audit();
   audit.detail = fmt::format("stored {} of {}", audit.names.size(), audit.names.size() + failures_);
   audit.set_changed(!audit.names.empty());
@@ -58,7 +57,9 @@ Response RestoreReport::finish() {
   std::vector<std::string> header = std::move(reasons_.for_header);
   header.insert(header.end(), warnings_.for_header.begin(), warnings_.for_header.end());
   add_warning_header(exchange_, header);
-  return Response::json(200, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
+  // The body still says what has become of each job.
+  const int status = failures_ == 0 ? 200 : is_unavailable_ ? 503 : 422;
+  return Response::json(status, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
 }
 
 // Dkron 4's clients expect a string that holds the list, so each line is escaped twice for them.

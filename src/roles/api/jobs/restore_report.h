@@ -22,6 +22,7 @@ class RestoreReport {
   void add_success(std::string_view job, const std::vector<std::string>& warnings);
   void add_failure(std::string_view job, const std::string& reason);
   void set_outcome_unknown() { is_outcome_unknown_ = true; }  // A failed job may be stored.
+  void set_unavailable() { is_unavailable_ = true; }          // Another request may succeed.
   Response finish();
 
  private:
@@ -42,6 +43,7 @@ class RestoreReport {
   JsonWriter lines_ = JsonWriter::array();
   std::size_t failures_ = 0;
   bool is_outcome_unknown_ = false;
+  bool is_unavailable_ = false;
   Notes reasons_{"error"};
   Notes warnings_{"warning"};
 };

@@ -5,6 +5,7 @@
 #include "core/state/author.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
+#include "core/state/definitions/cluster_defaults.h"
 #include "core/state/jobs/plan_save.h"
 #include "core/state/jobs/transaction.h"
 #include "core/state/views.h"
@@ -129,8 +130,10 @@ void LeaderControl::execute(state::RestoreJobs request, OnDone done) {
 }
 
 void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
-  if (request.is_restore || !has_run_history(*request.job))
-    return propose_job(std::move(request), std::move(done));
+  using enum model::JobOrigin;
+  if (request.is_restore) return propose_job(std::move(request), CarriedOver, std::move(done));
+  if (!has_run_history(*request.job))
+    return propose_job(std::move(request), Request, std::move(done));
   // A new job keeps its history and an update ignores it. The index can be overtaken by another
   // create, so the history is written only under the condition that the job is still absent.
   using Kind = state::Condition::Kind;
@@ -141,17 +144,17 @@ void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
       condition == Kind::Absent ||
       (condition == Kind::None && !services_.runner.index.find(request.job->name, &ref));
   if (first.is_restore) first.options.only_if.kind = Kind::Absent;
-  if (condition != Kind::None) return propose_job(std::move(first), std::move(done));
+  if (condition != Kind::None) return propose_job(std::move(first), Request, std::move(done));
   // The first result is remembered under the request's ID. The next ID is that of runoncreate.
   if (request.options.repeatable.request_id != 0) request.options.repeatable.request_id += 2;
-  propose_job(std::move(first), [this, request = std::move(request),
+  propose_job(std::move(first), Request, [this, request = std::move(request),
                                  done = std::move(done)](Result<model::Job> stored) {
     if (stored || !state::is_failed_condition(stored.error())) return done(std::move(stored));
-    propose_job(request, done);
+    propose_job(request, Request, done);
   });
 }
 
-void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
+void LeaderControl::propose_job(state::SaveJob request, model::JobOrigin origin, OnJob done) {
   OnCommands propose = [this, name = request.job->name, write = request.options,
                         done = std::move(done)](Result<Commands> commands) mutable {
     if (!commands) return done(fail(commands.error()));
@@ -160,7 +163,7 @@ void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
             OnJob then) mutable { propose_for_job(std::move(command), name, std::move(then)); };
     pacer_.run(commands->links, std::move(start), std::move(done));
   };
-  make_set_commands({std::move(request.job)}, request.is_restore, request.options.by,
+  make_set_commands({std::move(request.job)}, origin, request.is_restore, request.options.by,
                     std::move(propose));
 }
 
@@ -178,20 +181,28 @@ void LeaderControl::restore_valid(Jobs jobs, const state::WriteOptions& options,
     pacer_.run(commands->links,
                std::bind_front(&LeaderControl::propose_void, this, std::move(write)), done);
   };
-  make_set_commands(std::move(jobs), true, by, std::move(propose));
+  make_set_commands(std::move(jobs), model::JobOrigin::CarriedOver, true, by, std::move(propose));
 }
 
 // What is stored of the jobs decides about their activations; new ones cost no look at the store.
-void LeaderControl::make_set_commands(Jobs jobs, bool is_restore, const std::string& by,
-                                      OnCommands callback) {
-  const auto make = [this, is_restore, by](const Jobs& all,
-                                           const StoredJobs& stored) -> Result<Commands> {
+void LeaderControl::make_set_commands(Jobs jobs, model::JobOrigin origin, bool is_restore,
+                                      const std::string& by, OnCommands callback) {
+  const runner::Services& runner = services_.runner;
+  if (!defaults_.is_timezone_stored) {
+    auto read = state::read_cluster_defaults(runner.store.reader(), runner.server_zone);
+    if (!read) return callback(fail(read.error()));
+    defaults_ = std::move(*read);
+  }
+  const auto make = [this, cluster = defaults_, origin, is_restore, by](
+                        const Jobs& all, const StoredJobs& stored) -> Result<Commands> {
+    const AdmissionRules rules{services_.executors,           cluster, services_.runner.server_zone,
+                               services_.runner.clock.wall(), origin,  is_restore};
     Commands commands{.links = count_links(all, stored)};
     for (const model::SharedJob& job : all) {
       const auto known = stored.find(job->name);
       DK_ASSIGN(
           auto command,
-          make_set_command(job, known == stored.end() ? nullptr : &known->second, is_restore, by));
+          make_set_command(rules, job, known == stored.end() ? nullptr : &known->second, by));
       commands.list.push_back(std::move(command));
     }
     return commands;
@@ -218,14 +229,17 @@ void LeaderControl::make_set_commands(Jobs jobs, bool is_restore, const std::str
       std::move(callback));
 }
 
-Result<raft::Command> LeaderControl::make_set_command(const model::SharedJob& job,
-                                                      const model::Job* stored, bool is_restore,
-                                                      const std::string& by) const {
-  DK_ASSIGN(auto&& command, state::plan_save(job, stored, services_.runner.server_zone,
-                                             services_.runner.clock.wall()));
+Result<raft::Command> LeaderControl::make_set_command(const AdmissionRules& rules,
+                                                      const model::SharedJob& job,
+                                                      const model::Job* stored,
+                                                      const std::string& by) {
+  DK_ASSIGN(const auto admitted, admit_job(rules, job, stored));
+  DK_ASSIGN(auto&& command, state::plan_save(admitted.job, stored, rules.server_zone, rules.now));
+  if (!admitted.passed_time.is_zero()) set_time(command.mutable_next(), admitted.passed_time);
+  if (!rules.cluster.is_timezone_stored) command.set_cluster_timezone(rules.cluster.timezone);
   command.mutable_definition()->set_changed_by(state::caller_text(by));
-  command.set_is_restore(is_restore);
-  if (is_restore) *command.mutable_restored() = model::to_restored(*job);
+  command.set_is_restore(rules.has_history);
+  if (rules.has_history) *command.mutable_restored() = model::to_restored(*job);
   return state::make_command(state::Kind::SetJob, command);
 }
 

@@ -20,7 +20,8 @@ namespace dkron::cli {
 namespace {
 
 constexpr Option kDisabled{"disabled", Type::Bool, "",
-                           "Disable the imported jobs, so that they do not run in both clusters"};
+                           "Disable the jobs of a file or a data directory. Those of a running cluster\n"
+                           "are always disabled without --cutover"};
 constexpr Option kImportCheck{"check", Type::Bool, "",
                               "Report whether each job will run here, and change nothing"};
 constexpr Option kCutover{"cutover", Type::Bool, "",
@@ -84,7 +85,9 @@ Result<Reply> copy_jobs(const Flags& flags, ImportSource& source, const migrate:
                 "use --cutover or --rollback");
   }
   JobUpload::Edits edits{
-      .drop_history = true, .disable = flags.is_on(kDisabled.name), .advise = migrate::with_advice};
+      .drop_history = true,
+      .disable = flags.is_on(kDisabled.name) || source.cluster.has_value(),
+      .advise = migrate::with_advice};
   for (const model::Job& job : list.jobs) {
     if (list.changed.contains(job.name))
       edits.replacements[job.name] = migrate::definition_json(job);
@@ -97,6 +100,8 @@ Result<Reply> copy_jobs(const Flags& flags, ImportSource& source, const migrate:
     for (const std::string& note : notes) print_about_job(job, "warning: " + note);
   }
   if (!import_histories(source, list, upload.stored_names(), target)) status = 1;
+  if (source.cluster && !upload.is_empty())
+    print_line("The jobs are disabled here and still run on the source; move them with --cutover.");
   if (!upload.is_empty()) std::fputs(kKeyAdvice, stderr);
   return Reply{.data = json::object{{"imported", json::value_from(upload.stored_names())},
                                     {"complete", status == 0}},

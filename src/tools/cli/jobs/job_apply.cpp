@@ -10,6 +10,7 @@
 #include <set>
 
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/jobs/job_files.h"
@@ -72,7 +73,7 @@ Result<void> await_current_state(const JobStore& store, const jobfile::Definitio
 Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now,
                                       bool writes) {
   const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), flags.is_on("prune"), now,
-                                     flags.is_on("allow-empty")};
+                                     flags.is_on("allow-empty"), true};
   if (flags.has("set") && !model::validate_name(options.set))
     return usage_error("--set must be a name of up to 255 lowercase letters, digits, _ and -");
   const auto definitions = read_job_arguments(flags, now);
@@ -91,6 +92,13 @@ Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Insta
   if (errors == 0) return plan;
   return fail(ErrorCode::Conflict,
               "found " + count_text(errors, "error") + "; nothing was changed");
+}
+
+void print_skipped(const jobfile::Plan& plan, json::array* changes) {
+  for (const jobfile::SkippedJob& job : plan.skipped) {
+    print_line(fmt::format("job {} ({}) skipped: {}", job.name, job.file, job.why));
+    if (changes != nullptr) changes->push_back(change_of("job", job.name, "skipped"));
+  }
 }
 
 // Removes the steps for what the caller may not read, because they may not be changes at all.
@@ -150,6 +158,7 @@ Reply show_job_plan(const Flags& flags, const jobfile::Plan& plan, const JobStor
   const std::string changes = jobfile::describe_plan(
       plan, {executors_for_checks(), store.guess_server_zone(), now, zoned_time});
   print(changes);
+  print_skipped(plan, nullptr);
   const std::size_t deletions = plan.count(Action::Delete);
   print_line(fmt::format("{} to create, {} to update, {}{} unchanged", plan.count(Action::Create),
                          plan.count(Action::Update),
@@ -222,6 +231,21 @@ Result<void> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   return fail(ErrorCode::Conflict, "the server would refuse " + count_text(refused, "change"));
 }
 
+// A prune must not erase owed work, and must not stop halfway either.
+Result<void> check_prune(const jobfile::Plan& plan, const JobStore& store) {
+  std::size_t refused = 0;
+  for (const jobfile::JobStep& step : plan.jobs) {
+    if (step.action != Action::Delete) continue;
+    const auto tried = store.try_out(step);
+    if (tried) continue;
+    print_notes("error: ", {tried.error().message});
+    ++refused;
+  }
+  if (refused == 0) return {};
+  return fail(ErrorCode::Conflict,
+              count_text(refused, "job") + " cannot be pruned; nothing was changed");
+}
+
 // `outputs` are further arguments for JobStore::carry_out().
 template <class Step, class... Outputs>
 Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step,
@@ -230,6 +254,11 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
   const std::string label = step_label(noun, step);
   const auto warning =
       step.action == Action::Keep ? std::string() : store.carry_out(step, outputs...);
+  if (!warning && warning.error().detail == ErrorDetail::AlreadySucceeded) {
+    print_line(label + " skipped: it has already run");
+    changes->push_back(change_of(noun, step.name, "skipped"));
+    return {};
+  }
   if (!warning) {
     std::fflush(stdout);
     const char* others =
@@ -274,10 +303,12 @@ Result<void> apply_steps(const jobfile::Plan& plan, const JobStore& store, bool 
     DK_TRY(apply_step(store, "calendar", step, applied));
   for (const jobfile::JobStep& step : plan.jobs) {
     DK_TRY(apply_step(store, "job", step, applied));
-    if (step.stays_disabled)
-      print_line(
-          "  note: it stays disabled because of its failures; use `dkron job enable`, or set "
-          "disabled to false");
+    if (step.stays_disabled) {
+      print_line(fmt::format(
+          "  note: it stays disabled{}; use `dkron job enable`, or set disabled to false",
+          step.before->disabled_reason.empty() ? ", because that was done outside the files"
+                                               : " because of its failures"));
+    }
     if (step.before && step.after && step.before->disabled != step.after->disabled) {
       print_line(step.after->disabled
                      ? "  note: it was enabled, and is now disabled"
@@ -292,9 +323,12 @@ Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store, b
   json::array applied;
   if (const auto done = apply_steps(plan, store, as_text, &applied); !done)
     return fail_after(std::move(applied), done.error());
+  const auto finished = static_cast<std::size_t>(std::ranges::count_if(
+      applied, [](const json::value& one) { return text_of(one.as_object(), "result") == "skipped"; }));
+  print_skipped(plan, &applied);
   if (applied.size() == 1) return Reply{.data = std::move(applied)};
   const std::size_t deletions = plan.count(Action::Delete);
-  print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create),
+  print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create) - finished,
                          plan.count(Action::Update),
                          deletions == 0 ? "" : fmt::format("{} deleted, ", deletions),
                          plan.count(Action::Keep)));
@@ -318,6 +352,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
     if (const auto tried = try_job_plan(*plan, store); !tried) reply.error = tried.error();
     return reply;
   }
+  DK_TRY(check_prune(*plan, store));
   if (must_ask && !is_prune_confirmed(*plan, store))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
   auto reply = apply_job_plan(*plan, store, shows_text(flags));
@@ -390,7 +425,7 @@ std::vector<Command> job_apply_commands() {
            "Each FILE, like each -f, is a file, a directory, or - for standard input. All files "
            "are\n"
            "checked first, and nothing is changed if one has an error. Omitted fields return to\n"
-           "their defaults.",
+           "their defaults, except nodes, pipefail, and a disable that was made outside the files.",
        .operands = files,
        .options = kJobApplyOptions,
        .run = apply_job_files,

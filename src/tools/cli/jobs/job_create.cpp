@@ -1,4 +1,4 @@
-// `dkron job create`: a new job from flags, with safer choices than the defaults of the API.
+// `dkron job create`: a new job from flags.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,6 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "domain/model/jobs/job_defaults.h"
+#include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/next_runs.h"
 #include "domain/model/unicode.h"
@@ -31,7 +33,7 @@ constexpr std::array kJobCreateOptions{
            "When to run, such as \"0 30 2 * * *\" (seconds first), \"@every 5m\" or @manually"},
     Option{"parent", Type::Strings, "",
            "Run after this job has succeeded, instead of on a schedule. Can be repeated"},
-    Option{"timezone", Type::String, "", "Time zone of the schedule. Defaults to the leader's"},
+    Option{"timezone", Type::String, "", "Time zone of the schedule. Defaults to the cluster's"},
     Option{"description", Type::String, "", "What the job does, for lists and alerts"},
     Option{"url", Type::String, "", "Request this URL instead of running a command"},
     Option{"method", Type::String, "GET", "Method of the request"},
@@ -75,8 +77,7 @@ Result<model::StringMap> read_created_action(const Flags& flags) {
     const std::string url = flags.get("url", kJobCreateOptions);
     if (!url.starts_with("http://") && !url.starts_with("https://"))
       return usage_error("--url must start with http:// or https://");
-    return model::StringMap{
-        {"method", flags.get("method", kJobCreateOptions)}, {"url", url}, {"expectCode", "2xx"}};
+    return model::StringMap{{"method", flags.get("method", kJobCreateOptions)}, {"url", url}};
   }
   const std::string& program = words.front();
   if (program.empty()) return usage_error("the command is empty");
@@ -131,17 +132,15 @@ Result<Duration> read_positive_duration(const Flags& flags, const std::string& n
   return value;
 }
 
-// A time runs once whatever the clocks do, and is made up for after an outage or a node's reboot.
+// A time is made up for after an outage or a node's reboot.
 Result<void> add_created_timing(const Flags& flags, Instant now, model::Job* job) {
   std::optional<Duration> window = model::suggest_missed_window(*job, now);
   if (flags.has("missed-window")) {
     DK_ASSIGN(window, read_positive_duration(flags, "missed-window"));
   }
   if (window) job->missed_runs = model::MissedRuns{model::MissedPolicy::Latest, *window};
-  const auto schedule = model::parse_schedule(*job, TimeZone::utc());
-  if (!schedule) return {};  // The check of the whole job reports it.
-  if (schedule->has_fixed_hours()) job->dst_policy = to_string(cron::DstPolicy::RunOnceAfterGap);
-  if (window || schedule->kind() != cron::Schedule::Kind::Manually) job->on_no_node = "wait";
+  // A manual run has no time, so only this flag asks it to wait.
+  if (window && job->schedule == "@manually") job->on_no_node = "wait";
   return {};
 }
 
@@ -168,13 +167,14 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   job.notify = list_values(flags, "notify");
   job.owner_email = text("owner-email");
   job.retries = static_cast<std::uint32_t>(config::read_int(text("retries")));
-  job.notify_on = {"failure", "missed"};
   job.executor = flags.has("url") ? "http" : "shell";
   DK_ASSIGN(job.executor_config, read_created_action(flags));
   DK_TRY(add_created_variables(flags, &*job.executor_config));
   DK_TRY(add_created_headers(flags, &*job.executor_config));
-  DK_ASSIGN(job.tags, read_one_node_tags(flags));
-  for (const auto& [key, value] : *job.tags) {
+  if (flags.has("tag")) {
+    DK_ASSIGN(job.tags, read_one_node_tags(flags));
+  }
+  for (const auto& [key, value] : job.tags.value_or(model::StringMap())) {
     if (!value.ends_with(":1"))
       return usage_error("--tag takes no count; to use several nodes, edit the job afterwards");
   }
@@ -187,9 +187,9 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   return job;
 }
 
-std::string describe_created_nodes(const model::StringMap& tags) {
-  if (tags == jobfile::ConvertOptions().tags) return "any one node";
-  return "one node with " + joined(tags, ", ", [](const auto& tag) {
+std::string describe_created_nodes(const model::Job& job) {
+  if (!model::has_tags(job)) return "any one node";
+  return "one node with " + joined(*job.tags, ", ", [](const auto& tag) {
            return tag.first + "=" + tag.second.substr(0, tag.second.rfind(':'));
          });
 }
@@ -228,14 +228,14 @@ void print_created_job(const ApiClient& client, JobStore& store, const model::Jo
   const auto row = [](const char* label, const std::string& text) {
     print_line(fmt::format("  {:<13} {}", label, text));
   };
-  row("Runs on:", describe_created_nodes(*job.tags));
+  row("Runs on:", describe_created_nodes(job));
   row("Succeeds on:", job.executor == "http" ? "status 2xx" : "exit code 0");
   if (job.missed_runs)
     row("If missed:",
         "runs the latest time, up to " + window_text(job.missed_runs->window) + " late");
   if (const std::string wait = describe_node_wait(store, job); !wait.empty())
     row("If no node:", wait);
-  if (job.must_succeed == "each") {
+  if (model::must_each_succeed(job)) {
     row("Must succeed:", "each time; a failed or missed one is owed until you finish it");
   } else if (job.missed_runs) {
     row("Must succeed:", "the latest time; a success makes up for earlier ones");
@@ -256,12 +256,16 @@ void print_created_job(const ApiClient& client, JobStore& store, const model::Jo
 }
 
 // Gives the server's warnings.
-Result<std::vector<std::string>> send_created_job(JobStore& store, const model::Job& job,
-                                                  bool is_dry_run, Instant now) {
+Result<std::vector<std::string>> send_created_job(JobStore& store, model::Job job, bool is_dry_run,
+                                                  Instant now) {
+  if (store.has_former_defaults()) model::spell_out_defaults(&job);
   const Error exists{
       ErrorCode::Conflict,
       fmt::format("job {0} already exists; change it with `dkron job edit {0}`", job.name)};
-  const jobfile::JobStep step{.action = jobfile::Action::Create, .name = job.name, .after = job};
+  const jobfile::JobStep step{.action = jobfile::Action::Create,
+                              .name = job.name,
+                              .after = job,
+                              .notices = {std::string(model::kOneNodeNotice)}};
   // The write is conditional too, but a dry run is not.
   DK_ASSIGN(const auto stored, store.find_job(job.name));
   if (stored.value) return fail(exists);
@@ -281,7 +285,6 @@ Result<Reply> create_job(const Flags& flags) {
   const bool as_json = wants_json_file(flags);
   DK_ASSIGN(model::Job job, read_created_job(flags, now));
   const bool is_offline = is_dry_run && flags.has("format");
-  if (!model::find_must_succeed_notice(job).empty()) job.must_succeed = "each";
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_offline) {
     print_warnings(jobfile::find_job_warnings(job, executors_for_checks(), now));
@@ -309,10 +312,9 @@ Command job_create_command() {
   return {.name = "create",
           .summary = "Create a job that runs a command or requests a URL",
           .description =
-              "Creates a job that runs on one node, waits for a node that is away, makes up for a\n"
-              "recently missed run, and notifies of failed and missed runs. It runs once when the\n"
-              "clocks change. A request succeeds only with a 2xx status. The arguments after --\n"
-              "reach the program unchanged. An existing job is never replaced.",
+              "Creates a job that runs on one node. It gets a missed-run window that suits its\n"
+              "schedule. The arguments after -- reach the program unchanged. An existing job is\n"
+              "never replaced.",
           .operands = {"NAME [-- COMMAND...]", "expected a job name"},
           .options = kJobCreateOptions,
           .run = create_job,

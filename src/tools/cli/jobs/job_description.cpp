@@ -288,7 +288,8 @@ class JobDescriber {
                                                : names);
     }
     out_.add("Owner's email:", job_.owner_email);
-    out_.add("Events:", job_.notify_on.empty() ? "success, failure" : joined(job_.notify_on));
+    out_.add("Events:",
+             job_.notify_on.empty() ? "success, failure, missed" : joined(job_.notify_on));
     if (job_.notify_after_failures > 1)
       out_.add("Only after:", count_text(job_.notify_after_failures, "consecutive failure"));
     for (const json::object& silence : get_objects("/v1/silences")) {

@@ -59,7 +59,7 @@ Result<jobfile::Definitions> parse_edit(const JobEdit& edit, const std::string& 
   if (edited.jobs.size() != 1 || edited.jobs.front().job.name != edit.original.name ||
       !edited.calendars.empty() || !edited.pools.empty() || !edited.destinations.empty())
     return invalid("the file must define only the job " + edit.original.name + ", under that name");
-  // A misspelled or repeated field would be dropped, along with what the user typed.
+  // What the user typed would be lost.
   if (edited.warnings.size() >
       jobfile::parse_definitions(edit.file, edit.original_text, now).warnings.size())
     return invalid("the job was not saved, because a part of the edit would be lost:\n" +
@@ -125,7 +125,7 @@ Result<Reply> edit_job(const Flags& flags) {
   edit.original_text = jobfile::write_job_file(
       {{jobfile::canonical_job(edit.original),
         {"Save and close this file to update the job. An empty file changes nothing.",
-         "A tag value such as worker:1 selects one of the nodes that have it."}}},
+         "The field nodes says on how many of the matching nodes it runs."}}},
       false);
   DK_ASSIGN(edit.file, write_edit_file(edit.original_text));
   const auto saved = edit_until_saved(store, edit);

@@ -172,7 +172,9 @@ void describe_timing(const model::Job& job, Description* description) {
 }
 
 void describe_nodes(const model::Job& job, Description* description) {
-  description->add("Runs on:", tags_text(job.tags.value_or(model::StringMap())));
+  std::optional<model::StringMap> copy;
+  description->add("Runs on:",
+                   tags_text(model::counted_tags(job, &copy).value_or(model::StringMap())));
   description->add("Prefers:",
                    joined(job.prefer_tags.value_or(model::StringMap()), ", ",
                           [](const auto& tag) { return tag.first + "=" + tag.second; }));

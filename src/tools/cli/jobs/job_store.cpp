@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/state/features.h"
 #include "core/state/pools/pool_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/try.h"
@@ -202,6 +203,14 @@ Result<std::vector<JobStore::Revision>> JobStore::list_revisions(const std::stri
       });
 }
 
+// A caller who may not ask gets the result that is safe with every version.
+bool JobStore::has_former_defaults() const {
+  const auto versions = object_from(client_.call("GET", "/v1/cluster/version"));
+  const json::value* version = versions ? versions->if_contains("cluster_version") : nullptr;
+  return version == nullptr || !version->is_int64() ||
+         std::cmp_less(version->get_int64(), state::kSafeDefaultsVersion);
+}
+
 TimeZone JobStore::guess_server_zone() const {
   const auto body = client_.call("GET", "/v1/schedule/preview?schedule=@daily&count=366");
   const TimeZone& local = TimeZone::local();
@@ -236,7 +245,8 @@ Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
   const auto response =
       step.after ? client_.ask("POST", "/v1/jobs", jobfile::job_request_body(*step.after),
                                seconds(30), condition)
-                 : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition);
+                 : client_.ask("DELETE", job_path(step.name) + "?keep_owed=true", {}, seconds(30),
+                               condition);
   DK_ASSIGN(std::string warning, warning_of_write(response));
   for (const auto& [name, value] : response->headers) {
     if (net::is_same_header(name, "X-Dkron-Notice") && !std::ranges::contains(step.notices, value))
@@ -277,7 +287,8 @@ Result<std::vector<std::string>> JobStore::try_out(const jobfile::JobStep& step)
   return warnings_of_dry_run(
       step.after
           ? client_.ask("POST", "/v1/dry-run/jobs" + query, jobfile::job_request_body(*step.after))
-          : client_.ask("DELETE", "/v1/dry-run/jobs/" + net::encode_segment(step.name)));
+          : client_.ask("DELETE",
+                        "/v1/dry-run/jobs/" + net::encode_segment(step.name) + "?keep_owed=true"));
 }
 
 // A list has no revisions, so the job is read again for its ETag.

@@ -41,6 +41,8 @@ class JobStore final : public jobfile::ClusterView {
   bool fills_in_owner() override;
   Result<std::vector<std::string>> list_names(const std::string& path) const;
   Result<std::vector<Revision>> list_revisions(const std::string& name) const;  // Newest first.
+  // Whether the cluster version is still below that of the current defaults.
+  bool has_former_defaults() const;
   // The local zone if the server's has the same offsets, or else the server's current offset.
   TimeZone guess_server_zone() const;
 

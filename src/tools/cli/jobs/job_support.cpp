@@ -22,6 +22,7 @@ model::Job schedule_fields_of(const json::object& stored) {
   job.name = text_of(stored, "name");
   job.schedule = text_of(stored, "schedule");
   job.timezone = text_of(stored, "timezone");
+  job.cluster_timezone = text_of(stored, "cluster_timezone");
   for (const json::value& entry : array_in(stored, "schedules")) {
     if (entry.is_string()) job.schedules.emplace_back(entry.get_string().c_str());
   }

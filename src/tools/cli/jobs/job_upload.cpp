@@ -117,7 +117,7 @@ bool JobUpload::send(const Definition& job) {
     const auto known = client_.ask("GET", job_path(job.name));
     is_known = known && ApiClient::is_success(*known);
   }
-  const auto answer = client_.ask("POST", "/v1/jobs", job.json);
+  const auto answer = client_.ask("POST", "/v1/jobs?import=true", job.json);
   if (!answer || !ApiClient::is_success(*answer)) {
     const std::string error = answer ? ApiClient::error_text(*answer) : answer.error().message;
     const std::string advised = edits_.advise == nullptr ? error : edits_.advise(error);

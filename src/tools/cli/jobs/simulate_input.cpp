@@ -37,7 +37,7 @@ Result<void> add_calendars_of_cluster(const ApiClient& client, simulate::Scenari
 
 // The API does not name the server's zone, but a job's next time can contradict the assumed one.
 bool contradicts_zone(const model::Job& job, const TimeZone& server_zone) {
-  if (!job.timezone.empty() || job.next.is_zero()) return false;
+  if (!job.timezone.empty() || !job.cluster_timezone.empty() || job.next.is_zero()) return false;
   const auto schedule = model::parse_schedule(job, server_zone);
   return schedule && schedule->kind() == cron::Schedule::Kind::Fields &&
          schedule->next_after(job.next - nanoseconds(1)) != job.next;

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "domain/model/jobs/shell_pipes.h"
+#include "extensions/executor/config_text.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
@@ -63,6 +65,10 @@ void Conversion::add_job(const Source& source, model::Job job, const std::option
   if (jobs_.size() == kConvertedJobsLimit) return stop(source, "10000 jobs");
   job.name = unused_name(job.name);
   job.tags = options_.tags;
+  // A pipe keeps the result that it has in the original.
+  if (job.executor == "shell" && job.executor_config && job.executor_config->contains("shell") &&
+      model::has_pipe(executor::find_value(*job.executor_config, "command")))
+    (*job.executor_config)["pipefail"] = "false";
   if (times) set_times(*times, &job);
   if (job.timezone.empty()) job.timezone = options_.timezone;
   const auto valid = check_job(job, executors_);
@@ -76,7 +82,7 @@ void Conversion::add_job(const Source& source, model::Job job, const std::option
   if (!valid) return add_error(source, valid.error().message);
   if (times && job.timezone.empty() && files_without_zone_.insert(source.file).second) {
     add_warning(source,
-                "no time zone is named, so the schedules use that of the cluster's leader, not "
+                "no time zone is named, so the schedules use that of the cluster, not "
                 "that of the original machine; to set one, use --timezone");
   }
   if (times && !times->years.empty() &&

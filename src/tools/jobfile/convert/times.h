@@ -33,7 +33,7 @@ struct Times {
   bool either_day_suffices = false;  // Otherwise a day must be in both `days` and `weekdays`.
   Values years{};                    // Empty: every year.
   std::string timezone{};
-  std::string dst_policy{};
+  std::string dst_policy = "reference";
 };
 
 // The first five fields of a crontab line, or one such as @daily, as Vixie cron reads them.

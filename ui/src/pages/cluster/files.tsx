@@ -59,16 +59,16 @@ export function RestoreButton() {
     if (!yes) return;
     try {
       const { value } = await change<string>('POST', 'v1/restore', await file.text());
-      const results: string[] = JSON.parse(value);
-      const failed = results.filter((result) => !result.startsWith('success'));
-      tell(
-        failed.length === 0
-          ? `${formatCount(results.length)} ${results.length === 1 ? 'job was' : 'jobs were'} imported.`
-          : `Could not import ${failed.length} of ${results.length} ${results.length === 1 ? 'job' : 'jobs'}: ${failed.slice(0, 3).join(', ')}`,
-        failed.length > 0,
-      );
+      const { length } = JSON.parse(value) as string[];
+      tell(`${formatCount(length)} ${length === 1 ? 'job was' : 'jobs were'} imported.`);
     } catch (error) {
-      tell(`The import failed: ${messageOf(error)}`, true);
+      const failed = [...messageOf(error).matchAll(/fail create ([^\\"]+)/g)].map(([, name]) => name);
+      tell(
+        failed.length > 0
+          ? `Could not import ${formatCount(failed.length)} of the jobs: ${failed.slice(0, 3).join(', ')}`
+          : `The import failed: ${messageOf(error)}`,
+        true,
+      );
     }
     void client.invalidateQueries();
   };

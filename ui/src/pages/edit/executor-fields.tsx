@@ -17,7 +17,7 @@ function SettingField(props: { setting: ExecutorSetting; value: string; onChange
         label={setting.label}
         hint={setting.description}
         value={isTrue(value || setting.default)}
-        onChange={(isOn) => onChange(String(isOn) === setting.default ? '' : String(isOn))}
+        onChange={(isOn) => onChange(String(isOn) === setting.default && !isOn ? '' : String(isOn))}
       />
     );
   }
@@ -53,7 +53,7 @@ function ExecutorChoice({ draft, put }: { draft: Draft; put: Put }) {
     const settings = executors.find(({ name }) => name === next)?.settings ?? [];
     const shared = Object.entries(config).filter(([key]) => settings.some(({ name }) => name === key));
     const fresh = {
-      ...(next === 'http' && { method: 'GET', expectCode: '2xx' }),
+      ...(next === 'http' && { method: 'GET' }),
       ...Object.fromEntries(shared),
     };
     put({ executor: next, executor_config: earlier.current.get(next) ?? fresh });

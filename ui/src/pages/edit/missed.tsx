@@ -1,7 +1,6 @@
 // What happens to a scheduled time during an outage, without a node, and when the clocks change.
 import type { Draft, Put } from '../../lib/draft';
-import { suggestsEach } from '../../lib/must-succeed';
-import { mayRunLate, suggestsRunOnce, suggestsWait, withoutRefused } from '../../lib/timing';
+import { mayRunLate, waitsByDefault, withoutRefused } from '../../lib/timing';
 import { parentsOf } from '../../lib/words';
 import { DurationField, Select } from '../../parts/fields';
 import { Group } from './group';
@@ -14,9 +13,9 @@ interface Props {
   suggests: boolean;
 }
 
-function OnNoNode({ draft, put, suggests }: Props) {
+function OnNoNode({ draft, put }: Omit<Props, 'suggests'>) {
   const options: [NonNullable<Draft['on_no_node']>, string][] = [
-    ['', suggests && suggestsWait(draft) ? 'Suggested: wait' : 'Default: fail'],
+    ['', waitsByDefault(draft) ? 'Default: wait' : 'Default: fail'],
     ['fail', 'Fail'],
   ];
   if (mayRunLate(draft)) options.push(['wait', 'Wait']);
@@ -38,7 +37,6 @@ function OnNoNode({ draft, put, suggests }: Props) {
 export function MissedGroup({ draft, put, suggests }: Props) {
   const { suggested } = useDraftPreview(draft, suggests);
   const isChild = parentsOf(draft).length > 0;
-  const showsMustSucceed = !isChild && !(suggests && suggestsEach(draft)); // Otherwise, it is with the schedule.
   return (
     <Group
       title="Missed runs and clock changes"
@@ -49,7 +47,7 @@ export function MissedGroup({ draft, put, suggests }: Props) {
           draft.on_no_node ||
           draft.dst_policy ||
           draft.jitter ||
-          (showsMustSucceed && draft.must_succeed)
+          (!isChild && draft.must_succeed)
         )
       }
     >
@@ -77,19 +75,14 @@ export function MissedGroup({ draft, put, suggests }: Props) {
           hint="For example, 10m or 1h30m. Older times are recorded as missed."
         />
       )}
-      {!isChild && <OnNoNode draft={draft} put={put} suggests={suggests} />}
-      {showsMustSucceed && <MustSucceed draft={draft} put={put} suggests={suggests} />}
+      {!isChild && <OnNoNode draft={draft} put={put} />}
+      {!isChild && <MustSucceed draft={draft} put={put} />}
       <Select
         label="Daylight saving time"
         value={draft.dst_policy ?? ''}
         onChange={(dst_policy) => put({ dst_policy })}
         options={[
-          [
-            '',
-            suggests && suggestsRunOnce(draft)
-              ? 'Suggested: run after the gap, run once'
-              : 'Default: skip the gap, run twice',
-          ],
+          ['', 'Default: run after the gap, run once'],
           ['run_once_after_gap', 'Run after the gap, run once'],
           ['skip', 'Skip the gap, run once'],
           ['reference', 'Skip the gap, run twice'],

@@ -1,6 +1,6 @@
 // Whether each scheduled time of a job must succeed, or only the latest.
 import type { Draft, Put } from '../../lib/draft';
-import { hasOwnTimes, mustSucceed, suggestsEach } from '../../lib/must-succeed';
+import { hasOwnTimes, mustSucceed } from '../../lib/must-succeed';
 import { Select } from '../../parts/fields';
 
 const HINTS = {
@@ -8,28 +8,20 @@ const HINTS = {
   latest: 'A later success makes up for times that failed or were missed.',
 };
 
-export function MustSucceed({ draft, put, suggests }: { draft: Draft; put: Put; suggests: boolean }) {
-  const isSuggested = suggests && suggestsEach(draft);
+export function MustSucceed({ draft, put }: { draft: Draft; put: Put }) {
   if (!hasOwnTimes(draft) && !draft.must_succeed) return null;
-  const unset = isSuggested ? 'each' : mustSucceed({ missed_runs: draft.missed_runs });
+  const unset = mustSucceed({ ...draft, must_succeed: undefined });
   return (
     <Select
       label="Must succeed"
       value={draft.must_succeed ?? ''}
       onChange={(must_succeed) => put({ must_succeed })}
       options={[
-        ['', `${isSuggested ? 'Suggested' : 'Default'}: ${unset}`],
+        ['', `Default: ${unset}`],
         ['each', 'Each: every scheduled time'],
         ['latest', 'Latest: only the most recent time'],
       ]}
-      hint={
-        <>
-          {isSuggested &&
-            !draft.must_succeed &&
-            '“Each” was chosen because the job uses its scheduled time. '}
-          {HINTS[draft.must_succeed || unset]}
-        </>
-      }
+      hint={HINTS[draft.must_succeed || unset]}
     />
   );
 }

@@ -2,10 +2,10 @@
 import { usePreview } from '../../api/queries';
 import { type Draft, listOf, schedulesOf } from '../../lib/draft';
 import { shortDuration } from '../../lib/time';
-import { withoutRefused, withSuggestedDst } from '../../lib/timing';
+import { withoutRefused } from '../../lib/timing';
 
 export function useDraftPreview(draft: Draft, suggests: boolean) {
-  const saved = withoutRefused(suggests ? withSuggestedDst(draft) : draft);
+  const saved = withoutRefused(draft);
   const timed = { ...saved, only_on: listOf(draft.only_on), not_on: listOf(draft.not_on) };
   const preview = usePreview(timed, 5);
   const suggested = shortDuration(

@@ -2,13 +2,10 @@
 import { isMissing } from '../../api/client';
 import { fromCrontab } from '../../lib/crontab';
 import { type Draft, type Put, schedulesOf, withSchedules } from '../../lib/draft';
-import { suggestsEach } from '../../lib/must-succeed';
 import { localZone } from '../../lib/time';
-import { suggestsWait } from '../../lib/timing';
 import { describeSchedule, parentsOf } from '../../lib/words';
 import { TextField } from '../../parts/fields';
 import { NextRuns } from '../../parts/next-runs';
-import { MustSucceed } from './must-succeed';
 import { useDraftPreview } from './preview';
 
 const EXAMPLES: [string, string][] = [
@@ -31,13 +28,6 @@ export function When({ draft, put, suggests }: Props & { suggests: boolean }) {
   const zone = draft.timezone ?? '';
   const { timed, preview, suggested } = useDraftPreview(draft, suggests);
   const isChild = parentsOf(draft).length > 0;
-  const choices = [
-    suggested &&
-      !draft.missed_runs &&
-      `After an outage, the latest missed run starts up to ${suggested} late.`,
-    suggests && !draft.on_no_node && suggestsWait(draft) && 'If no node is available, the run waits for one.',
-    !draft.dst_policy && timed.dst_policy && 'When the clocks change, it still runs once.',
-  ].filter(Boolean);
   const words = schedule && describeSchedule(schedule, draft.name, zone);
   const converted = fromCrontab(schedule);
   const error =
@@ -88,10 +78,11 @@ export function When({ draft, put, suggests }: Props & { suggests: boolean }) {
       {schedule && !converted && preview.data && (
         <div className="wide">
           <NextRuns job={timed} />
-          {choices.length > 0 && <p className="soft">{choices.join(' ')}</p>}
+          {suggested && !draft.missed_runs && (
+            <p className="soft">After an outage, the latest missed run starts up to {suggested} late.</p>
+          )}
         </div>
       )}
-      {suggests && suggestsEach(draft) && <MustSucceed draft={draft} put={put} suggests />}
     </>
   );
 }

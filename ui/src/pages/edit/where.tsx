@@ -25,7 +25,7 @@ function describeRules(rules: WriteRule[]): string {
   return `Your permissions require these node tags: ${choices.join(', or ')}.`;
 }
 
-/** The choice of one or all nodes and the node tags are shown apart, but both edit `tags`. */
+/** The choice of one or all nodes and the node tags are shown apart, but both edit `tags`, unless the job has `nodes`. */
 export function useNodeChoice(draft: Draft, put: Put) {
   const members = useMembers().data ?? [];
   const region = useActiveRegion();
@@ -39,13 +39,13 @@ export function useNodeChoice(draft: Draft, put: Put) {
   const usable = members.filter(
     (member) => canRun(member, executor, isPlugin) && allowsTags(rules, member.Tags),
   );
-  const matching = matchingNodes(usable, tags, region);
+  const count = typeof draft.nodes === 'number' ? draft.nodes : nodeCount(tags);
+  const matching = matchingNodes(usable, tags, region, count);
   const available = new Set(matchingNodes(usable, {}, region).nodes);
   const tagNames = [
     ...new Set(usable.filter(({ Name }) => available.has(Name)).flatMap(selectableTags)),
   ].sort();
   const isAllowed = allowsTags(rules, tags);
-  const count = nodeCount(tags);
   const choice = count === 1 ? 'one' : count === Infinity ? 'all' : 'some';
   const options: [string, string][] = [
     ['one', 'One node'],
@@ -53,16 +53,23 @@ export function useNodeChoice(draft: Draft, put: Put) {
   ];
   if (choice === 'some') options.push(['some', `${count} nodes`]);
   const choose = (next: string) => {
+    const hasNodes = draft.nodes !== undefined;
+    const uncounted = hasNodes && nodeCount(tags) === Infinity ? draft.tags : onAllNodes(tags);
     put(
       next === 'one'
-        ? { tags: onOneNode(tags) }
-        : { tags: onAllNodes(tags), placement: undefined, prefer_tags: undefined },
+        ? hasNodes
+          ? { tags: uncounted, nodes: 1 }
+          : { tags: onOneNode(tags) }
+        : { tags: uncounted, nodes: hasNodes ? 'all' : undefined, placement: undefined, prefer_tags: undefined },
     );
     setRound(round + 1);
   };
   // The choice of one node stays unless the typed tags have a count of their own.
-  const narrow = (typed: StringMap) =>
-    put({ tags: choice === 'one' && nodeCount(typed) === Infinity ? onOneNode(typed) : typed });
+  const narrow = (typed: StringMap) => {
+    if (nodeCount(typed) !== Infinity) put({ tags: typed, nodes: undefined });
+    else if (draft.nodes !== undefined) put({ tags: typed });
+    else put({ tags: choice === 'one' ? onOneNode(typed) : onAllNodes(typed) });
+  };
   const status = !isAllowed ? describeRules(rules) : members.length > 0 && describeNodes(matching);
   const hasProblem = !isAllowed || matching.nodes.length === 0;
   return { choice, options, choose, narrow, round, tags, tagNames, isAllowed, status, hasProblem };

@@ -1,5 +1,5 @@
 // Whose job it is, and what they are told of it.
-import { type Draft, NEW_JOB, NEWS, newsOf, type Put, withNews } from '../../lib/draft';
+import { type Draft, NEWS, newsOf, type Put, withNews } from '../../lib/draft';
 import { webhookOf } from '../../lib/webhook';
 import { DurationField, PairsField, Several, TextField } from '../../parts/fields';
 import { NotificationTest } from '../../parts/notification-test';
@@ -11,7 +11,7 @@ export function NotificationsGroup({ draft, put, isNew }: { draft: Draft; isNew:
   const news = newsOf(draft);
   const names = NEWS.filter(([word]) => news.includes(word)).map(([, name]) => name.toLowerCase());
   const isSet =
-    (!!draft.notify_on && String(draft.notify_on) !== String(NEW_JOB.notify_on)) ||
+    !!draft.notify_on ||
     !!(draft.notify || draft.notify_after_failures || draft.finish_by || draft.expect_success_within);
   return (
     <Group

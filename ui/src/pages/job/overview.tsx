@@ -204,7 +204,7 @@ function Facts({ job }: { job: Job }) {
         )}
         {job.wait_for_node && <Fact name="Waits for a node">up to {shortDuration(job.wait_for_node)}</Fact>}
         <NeedFacts job={job} />
-        <Fact name="Time zone">{job.timezone || 'same as the leader'}</Fact>
+        <Fact name="Time zone">{job.timezone || job.cluster_timezone || 'same as the cluster'}</Fact>
         <Fact name="Concurrency">
           {CONCURRENCY.find(([policy]) => policy === (job.concurrency || 'allow'))?.[1]}
           {job.concurrency_scope === 'node' && ' (per node)'}
@@ -224,6 +224,7 @@ function Facts({ job }: { job: Job }) {
         {job.placement && (
           <Fact name="Placement">{PLACEMENTS.find(([name]) => name === job.placement)?.[1]}</Fact>
         )}
+        {job.nodes && <Fact name="Nodes">{job.nodes}</Fact>}
         <Fact name="Retries">{job.retries}</Fact>
         <Fact name="Missed runs">
           {missed
