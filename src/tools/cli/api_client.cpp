@@ -1,6 +1,7 @@
 #include "tools/cli/api_client.h"
 
 #include <memory>
+#include <utility>
 
 #include "lib/base/clock.h"
 #include "lib/base/error_detail.h"
@@ -21,6 +22,7 @@ constexpr const char* kErrorCodeHeader = "X-Dkron-Error-Code";
 constexpr const char* kErrorDetailHeader = "X-Dkron-Error-Detail";
 constexpr int kUnauthorized = 401;
 constexpr int kForbidden = 403;
+constexpr int kMisdirected = 421;
 constexpr int kServiceUnavailable = 503;
 constexpr int kBadGateway = 502;
 constexpr int kGatewayTimeout = 504;
@@ -81,6 +83,52 @@ net::Headers error_headers(ErrorCode code, ErrorDetail detail) {
 bool is_refused_without_effect(const net::FetchResult& response) {
   const ErrorDetail detail = ApiClient::detail_of(response);
   return detail == ErrorDetail::NoLeader || detail == ErrorDetail::Fenced;
+}
+
+// Every server, also of Dkron 4, names itself in its responses to API requests. Probes and metrics
+// lack the header, so a read is refused only if it returns a web page.
+bool is_foreign_success(const net::FetchOptions& request, const net::FetchResult& response) {
+  if (!ApiClient::is_success(response) || !net::find_header(response.headers, "X-Whom").empty())
+    return false;
+  return request.method != "GET" ||
+         net::find_header(response.headers, "Content-Type").starts_with("text/html");
+}
+
+// Empty unless the response is a redirect.
+std::string redirect_target(const net::FetchResult& response) {
+  if (response.status / 100 != 3) return {};
+  const std::string_view location = net::find_header(response.headers, "Location");
+  return without_credentials(std::string(location.substr(0, location.find('?'))));
+}
+
+// A response that is neither dkron's nor an error becomes a 421, which no caller repeats. After a
+// redirect other than 307 and 308, a write would arrive as a GET and seem to succeed.
+Response fetch_from_dkron(const ApiClient::Fetch& fetch, net::FetchOptions request,
+                          const std::string& base_url, bool may_follow) {
+  const int redirect_limit = std::exchange(request.redirect_limit, 0);
+  Response response = fetch(request);
+  if (!response) return response;
+  const std::string target = redirect_target(*response);
+  request.keeps_body = request.method != "GET";
+  if (!target.empty() && may_follow &&
+      (!request.keeps_body || response->status == 307 || response->status == 308)) {
+    request.redirect_limit = redirect_limit;
+    response = fetch(request);
+    if (!response) return response;
+  }
+  const bool is_foreign = is_foreign_success(request, *response);
+  if (!is_foreign && redirect_target(*response).empty()) return response;
+  std::string text = without_credentials(base_url);
+  if (!target.empty()) text += " redirects to " + target + (is_foreign ? ", which" : "");
+  if (is_foreign) {
+    text += " responded with status " + std::to_string(response->status) +
+            " but without dkron's header X-Whom, as a proxy's sign-in page does, so nothing is "
+            "confirmed. Use an address that reaches dkron's API and passes on its headers";
+  } else {
+    text += std::string(", but ") + (may_follow ? "a change is" : "credentials are") +
+            " not sent after a redirect. Use the final address";
+  }
+  return net::FetchResult{kMisdirected, {}, std::move(text)};
 }
 
 }  // namespace
@@ -250,11 +298,6 @@ Result<void> ApiClient::download(const std::string& path,
 }
 
 std::string ApiClient::error_text(const net::FetchResult& answer) {
-  const std::string location(net::find_header(answer.headers, "Location"));
-  if (answer.status / 100 == 3 && !location.empty()) {
-    return "the server redirects to " + without_credentials(location) +
-           ", but credentials are not sent after a redirect. Use the final address";
-  }
   const std::string text = answer.body.empty()
                                ? "the server responded with status " + std::to_string(answer.status)
                                : answer.body;
@@ -325,12 +368,12 @@ Response ApiClient::send_to(std::size_t server, net::FetchOptions request) const
   constexpr std::string_view kBearer = "Bearer ";
   if (!authorization.empty() && !request.hides_url) {
     request.headers.emplace_back("Authorization", authorization);
-    request.redirect_limit = 0;
   } else if (authorization.starts_with(kBearer)) {
     request.headers.emplace_back("X-Dkron-Token", authorization.substr(kBearer.size()));
-    request.redirect_limit = 0;
+  } else {
+    return fetch_from_dkron(fetch_, std::move(request), url, true);
   }
-  return fetch_(request);
+  return fetch_from_dkron(fetch_, std::move(request), url, false);
 }
 
 }  // namespace dkron::cli

@@ -5,6 +5,9 @@
 //  2. Otherwise it tries the servers that are ready, in the order of the list, and then those that
 //     only respond. A server without a leader may serve stale reads.
 //  3. It sends a request other than GET to another server only if the request had no effect.
+//
+// A 2xx response is always dkron's own. A proxy's page, and a redirect that cannot be followed with
+// the same method and credentials, are returned as a 421 whose body says what happened.
 #pragma once
 
 #include <cstddef>

@@ -26,7 +26,7 @@ class ApiClientTest : public testing::Test {
     bool drops_connection = false;  // After it has received the request.
     int status = 200;
     std::string body = "ok";
-    net::Headers headers{};
+    net::Headers headers{{"X-Whom", "server"}};
   };
 
   static Server without_leader() {
@@ -67,6 +67,22 @@ TEST_F(ApiClientTest, keeps_the_first_server_that_responds_until_it_fails) {
   servers_['b'].is_up = false;
   EXPECT_TRUE(client_.call("POST", "/x"));
   EXPECT_EQ(receivers_, "bba");
+}
+
+TEST_F(ApiClientTest, a_page_that_is_not_from_dkron_confirms_nothing) {
+  servers_['a'].headers = {{"Content-Type", "text/html"}};
+  for (const char* method : {"GET", "POST", "DELETE"})
+    EXPECT_THAT(make_client("a:1").call(method, "/x").error().message, HasSubstr("sign-in page"));
+  servers_['a'].headers.clear();
+  EXPECT_FALSE(make_client("a:1").call("PUT", "/x"));
+  EXPECT_TRUE(make_client("a:1").call("GET", "/metrics"));
+}
+
+TEST_F(ApiClientTest, names_the_redirect_of_a_write_and_does_not_follow_it) {
+  servers_['a'] = {.status = 301, .headers = {{"Location", "https://b/x?state=1"}}};
+  EXPECT_THAT(make_client("a:1").call("POST", "/x").error().message,
+              HasSubstr("http://a:1 redirects to https://b/x, but"));
+  EXPECT_EQ(receivers_, "a");
 }
 
 TEST_F(ApiClientTest, prefers_a_ready_server_but_settles_for_one_that_responds) {

@@ -81,11 +81,14 @@ async function send(
     ...init?.headers,
   };
   try {
-    response = await fetch(ROOT + path, { ...init, headers });
+    response = await fetch(ROOT + path, { ...init, headers, redirect: init?.method ? 'manual' : 'follow' });
   } catch (error) {
     if (init?.signal?.aborted) throw error;
     throw unreached(init?.method);
   }
+  // After a redirect, a change would arrive as a GET and seem to succeed.
+  if (response.type === 'opaqueredirect')
+    throw new ApiError(421, 'A proxy redirected the request, so nothing was changed. Reload the page.', '');
   // A proxy's own answer: dkron's have its name.
   if ([502, 503, 504].includes(response.status) && !response.headers.has('X-Whom'))
     throw unreached(init?.method);
