@@ -64,6 +64,14 @@ Result<void> check_key(Format format, const std::string& key) {
   return invalid("key must be printable ASCII without spaces");
 }
 
+Result<void> check_no_placeholder(const std::string& field, const std::string& value) {
+  if (!RE2::PartialMatch(value, RE2(R"(\$\{\w+[^}]*\}|\{\{.*\}\}|^\$[A-Z_][A-Z0-9_]*$)")))
+    return {};
+  return invalid(field +
+                 " contains a placeholder, but dkron does not expand variables; give the real "
+                 "value, for example by passing the file through envsubst");
+}
+
 std::string secret_name_of(const store::Destination& destination) {
   return std::string(kSecretNamePrefix) + destination.name();
 }
@@ -106,6 +114,8 @@ Result<store::DestinationAddress> complete_address(Format format,
                                                    store::DestinationAddress address) {
   if (address.url().size() > kUrlLimitBytes) return invalid("url must be at most 2048 bytes");
   if (address.key().size() > kKeyLimitBytes) return invalid("key must be at most 1024 bytes");
+  DK_TRY(check_no_placeholder("url", address.url()));
+  DK_TRY(check_no_placeholder("key", address.key()));
   DK_TRY(format == Format::Email ? complete_recipients(address.mutable_url())
                                  : complete_url(format, address.mutable_url()));
   DK_TRY(check_key(format, address.key()));

@@ -26,6 +26,14 @@ auth::Grant grant_with(const std::string& rules) {
   return auth::Grant(std::make_shared<auth::Principal>(std::move(principal)));
 }
 
+TEST(Destination, refuses_a_placeholder) {
+  EXPECT_THAT(error_of(R"({"format": "pagerduty", "key": "${PAGER_KEY}"})"),
+              HasSubstr("key contains a placeholder"));
+  EXPECT_THAT(error_of(R"({"url": "https://example.com/{{ hook }}"})"),
+              HasSubstr("url contains a placeholder"));
+  EXPECT_EQ(error_of(R"({"url": "https://example.com/$hook"})"), "");
+}
+
 TEST(Destination, gets_all_that_needs_attention_by_default_and_nothing_else) {
   const Destination all = destination_with("");
   EXPECT_EQ(all.describe(), "owed work, deadlines and cluster problems, for all jobs");
