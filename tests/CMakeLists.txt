@@ -263,6 +263,8 @@ dkron_integration_test(managed_recovery TIMEOUT 300 SOURCES coordination/trust a
 dkron_integration_test(regions TIMEOUT 300
   SOURCES coordination/cluster/regions core/state/cluster tools/cli/regions)
 dkron_integration_test(witness TIMEOUT 240 SOURCES coordination/cluster/sites)
+dkron_integration_test(safe_access TIMEOUT 120
+  SOURCES domain/auth domain/model/credentials core/state/access tools/cli/access)
 dkron_integration_test(guards TIMEOUT 180 SOURCES domain/auth roles/api/access)
 dkron_integration_test(health TIMEOUT 180 SOURCES coordination/cluster/health agent/health)
 dkron_integration_test(attention TIMEOUT 120

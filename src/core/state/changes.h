@@ -325,6 +325,7 @@ struct TokenChanged {
 struct PolicyChanged {
   std::string name;
   std::string rules;  // Empty: deleted.
+  bool has_safe_defaults = false;
 };
 
 // A secret was saved or deleted.

@@ -38,11 +38,11 @@ void AccessTable::erase_token(const std::string& accessor) {
   tokens_.erase(found);
 }
 
-void AccessTable::set_policy(const std::string& name, const std::string& rules) {
+void AccessTable::set_policy(const std::string& name, const std::string& rules, Omitted omitted) {
   ++policy_changes_;
   policies_.erase(name);
   if (rules.empty() || name == kAdminPolicy) return;
-  auto policy = parse_policy(rules);
+  auto policy = parse_stored_policy(rules, omitted);
   if (!policy) {
     log::error("acl: A stored policy cannot be read and grants nothing",
                {{"policy", name}, {"error", policy.error()}});

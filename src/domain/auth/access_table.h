@@ -35,7 +35,8 @@ class AccessTable {
   void set_token(Token token);
   void erase_token(const std::string& accessor);
   // Empty rules erase the policy. Rules that this build cannot read grant nothing.
-  void set_policy(const std::string& name, const std::string& rules);
+  void set_policy(const std::string& name, const std::string& rules,
+                  Omitted omitted = Omitted::Safe);
   void set_bootstraps(std::uint64_t count) { bootstraps_ = count; }
 
   std::uint64_t bootstraps() const { return bootstraps_; }

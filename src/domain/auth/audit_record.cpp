@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "domain/auth/rate_limit.h"
+#include "domain/model/credentials/masked_text.h"
 #include "domain/model/encoded_field.h"
 #include "domain/model/jobs/job.h"
 #include "domain/model/unicode.h"
@@ -19,6 +20,11 @@ std::string audit_text(std::string_view text) {
   if (valid.size() > kAuditTextLimitBytes)
     valid.resize(model::whole_characters({valid.data(), kAuditTextLimitBytes}).size());
   return valid;
+}
+
+// An error can quote the URL of a job that the reader of the log may not write.
+std::string masked_detail(const AuditEvent& event) {
+  return event.detail.contains("://") ? model::mask_text(event.detail, "***") : event.detail;
 }
 
 // A newer server may have recorded a value that this one does not know.
@@ -50,7 +56,7 @@ AuditSeries series_of(const store::AuditRecord& record) {
 }
 
 std::vector<std::string> details_of(const AuditEvent& event) {
-  std::vector<std::string> details{event.detail};
+  std::vector<std::string> details{masked_detail(event)};
   const char* separator = ": ";
   const auto add = [&](const std::string& name) {
     if (details.back().size() + 2 + name.size() > kAuditTextLimitBytes) {
@@ -83,7 +89,7 @@ void fill_record(const AuditEvent& event, store::AuditRecord* record) {
   record->set_target(audit_text(event.target));
   record->set_outcome(static_cast<store::AuditRecord::Outcome>(event.outcome));
   record->set_status(static_cast<std::uint32_t>(event.status));
-  record->set_detail(audit_text(event.detail));
+  record->set_detail(audit_text(masked_detail(event)));
 }
 
 void append_to_batch(std::string* batch, const store::AuditRecord& record) {

@@ -111,7 +111,7 @@ bool would_change_quota(const PrincipalPtr& principal, const Action& action) {
   return action.path.starts_with(kPoolPath) && (action.verbs & bit(Verb::Read)) == 0 &&
          any_job_rule(*principal, Capability::Write,
                       [](auto& rule) { return rule.pools.has_value(); }) &&
-         Grant(principal).is_confined();
+         Grant(principal).is_team();
 }
 
 }  // namespace
@@ -212,8 +212,7 @@ std::vector<const Glob*> Grant::patterns(Capability capability) const {
 Result<void> Grant::check_definition(const model::Job& job) const {
   const auto by_paths = [&job](auto& p) { return paths_reach_job(p, Capability::Write, job.name); };
   for (const std::string& name : job.notify) {
-    if (is_confined() &&
-        !authorize(principal_, {kByPath, bit(Verb::Read), "/v1/destinations/" + name}))
+    if (is_team() && !authorize(principal_, {kByPath, bit(Verb::Read), "/v1/destinations/" + name}))
       return deny(*principal_, "may not notify the destination " + go::quote(name));
   }
   if (principal_->is_admin || any_path_policy(*principal_, by_paths)) return {};
@@ -230,7 +229,7 @@ Result<void> Grant::check_definition(const model::Job& job) const {
 }
 
 Result<void> Grant::check_receiver(const std::optional<std::string>& recipients) const {
-  if (!is_confined()) return {};
+  if (!is_team()) return {};
   std::string violation;
   const bool is_allowed = any_job_rule(*principal_, Capability::Write, [&](const JobRule& rule) {
     violation = find_receiver_violation(rule, recipients);
@@ -240,7 +239,7 @@ Result<void> Grant::check_receiver(const std::optional<std::string>& recipients)
   return deny(*principal_, violation);
 }
 
-bool Grant::is_confined() const {
+bool Grant::is_team() const {
   const auto is_unlimited = [](auto& rule) {
     return matches_every_name(rule) && !rule.has_limits();
   };

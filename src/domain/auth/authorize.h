@@ -80,8 +80,10 @@ class Grant {
   // Whether the caller may make the leader send to these email addresses, or else to a URL: a rule
   // would have to allow the same for a job.
   Result<void> check_receiver(const std::optional<std::string>& recipients) const;
-  // False if the caller may save any definition under any name. See model::Job::is_confined.
-  bool is_confined() const;
+  // Whether the caller's jobs are kept away from the nodes' own files. See model::Job::is_confined.
+  bool is_confined() const { return !principal_->is_admin; }
+  // False if the caller's rules allow any definition under any name, as those of `operator` do.
+  bool is_team() const;
   // Whether a rule lists the key, or the caller may write every job.
   bool lists_concurrency_key(std::string_view key) const;
 

@@ -84,8 +84,9 @@ TEST(Authorize, run_includes_trigger_but_not_the_reverse) {
 }
 
 TEST(Authorize, users_limit_su) {
-  const Grant grant(holder_of(
-      {R"({"job": {"*": {"capabilities": ["write"], "users": ["app*", "*-ci", "web:www"]}}})"}));
+  const Grant grant(
+      holder_of({R"({"job": {"*": {"capabilities": ["write"], "users": ["app*", "*-ci", "web:www"],
+                         "secrets": "*"}}})"}));
   model::Job job;
   job.executor = "http";
   EXPECT_TRUE(grant.check_definition(job));
@@ -106,7 +107,8 @@ TEST(Authorize, users_limit_su) {
 
 TEST(Authorize, recipients_limit_every_address_of_a_job) {
   const Grant grant(
-      holder_of({R"({"job": {"*": {"capabilities": ["write"], "recipients": "*@Example.com"}}})"}));
+      holder_of({R"({"job": {"*": {"capabilities": ["write"], "recipients": "*@Example.com",
+                                   "processors": "email"}}})"}));
   for (const auto& [list, is_allowed] :
        {std::pair("", true), std::pair("A <a@EXAMPLE.com>; b@example.com", true),
         std::pair("a@example.com, x@evil.test", false),
@@ -121,16 +123,20 @@ TEST(Authorize, recipients_limit_every_address_of_a_job) {
   }
 }
 
-TEST(Authorize, a_caller_is_confined_unless_it_may_save_anything) {
-  const auto is_confined = [](std::string_view json) {
-    return Grant(holder_of({json})).is_confined();
-  };
+TEST(Authorize, every_caller_but_an_administrator_is_confined) {
   EXPECT_FALSE(Grant(unrestricted_principal()).is_confined());
-  EXPECT_FALSE(is_confined(kEveryPath));
-  EXPECT_FALSE(is_confined(R"({"job": {"*": {"capabilities": ["write"]}}})"));
-  EXPECT_TRUE(is_confined(R"({"job": {"*": {"capabilities": ["write"], "executors": "grpc"}}})"));
-  EXPECT_TRUE(is_confined(R"({"job": {"a-*": {"capabilities": ["write"]}}})"));
-  EXPECT_TRUE(is_confined(R"({"path": {"/v1/jobs/a": {"capabilities": ["update"]}}})"));
+  EXPECT_TRUE(Grant(holder_of({kEveryPath})).is_confined());
+  EXPECT_TRUE(Grant(holder_of({builtin_policies().at("operator")->text})).is_confined());
+}
+
+TEST(Authorize, a_caller_is_a_team_unless_its_rules_allow_anything) {
+  const auto is_team = [](std::string_view json) { return Grant(holder_of({json})).is_team(); };
+  EXPECT_FALSE(Grant(unrestricted_principal()).is_team());
+  EXPECT_FALSE(is_team(kEveryPath));
+  EXPECT_FALSE(is_team(builtin_policies().at("operator")->text));
+  EXPECT_TRUE(is_team(R"({"job": {"*": {"capabilities": ["write"]}}})"));
+  EXPECT_TRUE(is_team(R"({"job": {"a-*": {"capabilities": ["write"]}}})"));
+  EXPECT_TRUE(is_team(R"({"path": {"/v1/jobs/a": {"capabilities": ["update"]}}})"));
 }
 
 // Every pattern is as long as allowed, has 64 alternatives, and fails only at its last byte.

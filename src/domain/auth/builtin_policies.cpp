@@ -8,13 +8,15 @@ namespace dkron::auth {
 namespace {
 
 constexpr std::string_view kAdminRules = R"({
-  "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}},
+  "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"],
+                "secrets": ["**"], "processors": ["**"]}},
   "path": {"/**": {"capabilities": ["create", "read", "update", "delete", "list"]}}
 })";
 
 // What Dkron Pro's default policy grants, and the routes that show or control the same things.
 constexpr std::string_view kDefaultRules = R"({
-  "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}},
+  "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"],
+                "secrets": ["**"], "processors": ["**"]}},
   "path": {
     "/v1": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
@@ -26,7 +28,8 @@ constexpr std::string_view kDefaultRules = R"({
 })";
 
 constexpr std::string_view kOperatorRules = R"({
-  "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}},
+  "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"],
+                "secrets": ["**"], "processors": ["**"]}},
   "path": {
     "/{v1,metrics}": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},

@@ -28,7 +28,7 @@ bool is_job_path(std::string_view path) {
 
 class PolicyReader {
  public:
-  explicit PolicyReader(std::string_view text) : text_(text) {}
+  PolicyReader(std::string_view text, Omitted omitted) : text_(text), omitted_(omitted) {}
 
   Result<Policy> read(const JsonValue& root) {
     policy_.text = text_;
@@ -131,6 +131,14 @@ class PolicyReader {
       policy_.warnings.push_back("the limits of the rule for " + rule.name.text() +
                                  " have no effect, because they apply only to \"write\"");
     }
+    if (omitted_ == Omitted::Safe && (rule.capabilities & bit(Capability::Write)) != 0) {
+      if (!rule.secrets) rule.secrets.emplace();
+      if (!rule.processors) rule.processors.emplace().push_back(Glob::parse("log").value());
+    }
+    for (JobRule::Allowed* allowed : {&rule.secrets, &rule.processors}) {
+      if (*allowed && std::ranges::contains(**allowed, std::string("**"), &Glob::text))
+        allowed->reset();
+    }
     return read;
   }
 
@@ -160,15 +168,23 @@ class PolicyReader {
   }
 
   const std::string_view text_;
+  const Omitted omitted_;
   Policy policy_;
 };
 
 }  // namespace
 
 Result<Policy> parse_policy(std::string_view json) {
-  constexpr std::size_t kDepthLimit = 8;
   if (json.size() > kPolicyLimitBytes)
     return fail(ErrorCode::TooLarge, "a policy must be at most 64 KiB");
+  return parse_stored_policy(json, Omitted::Safe);
+}
+
+Result<Policy> parse_stored_policy(std::string_view json, Omitted omitted) {
+  constexpr std::size_t kDepthLimit = 8;
+  // Explicit limits are less than twice as long as the shortest rule that needs them.
+  if (json.size() > (omitted == Omitted::Safe ? 3 : 1) * kPolicyLimitBytes)
+    return fail(ErrorCode::TooLarge, "the policy is too large");
   if (const auto position = find_invalid_utf8(json))
     return invalid(position->to_string() + ": the policy is not valid UTF-8");
   std::size_t offset = 0;
@@ -176,7 +192,7 @@ Result<Policy> parse_policy(std::string_view json) {
   if (!root) return invalid("the policy is empty");
   if (offset < json.size())
     return invalid(position_in(json, offset).to_string() + ": unexpected text after the policy");
-  return PolicyReader(json).read(*root);
+  return PolicyReader(json, omitted).read(*root);
 }
 
 Result<void> check_policy_name(std::string_view name) {

@@ -72,7 +72,15 @@ inline constexpr std::size_t kPolicyLimitBytes = std::size_t{64} * 1024;
 inline constexpr std::size_t kPolicyNameLimitBytes = 128;
 inline constexpr std::string_view kAdminPolicy = "admin";
 
+// What a rule with `write` allows if it has no `secrets` or no `processors`.
+enum class Omitted : std::uint8_t {
+  Safe,       // No secret, and only the processor `log`.
+  Unlimited,  // As stored below cluster version 12.
+};
+
 Result<Policy> parse_policy(std::string_view json);
+// One that cannot be read is an Error. It may exceed kPolicyLimitBytes; see explicit_limits.h.
+Result<Policy> parse_stored_policy(std::string_view json, Omitted omitted);
 Result<void> check_policy_name(std::string_view name);
 
 // "admin", "default", "operator" and "readonly". A stored policy can replace any but "admin".

@@ -1,4 +1,5 @@
 #include "domain/auth/policy.h"
+#include "domain/auth/explicit_limits.h"
 
 #include <gmock/gmock.h>
 
@@ -21,8 +22,37 @@ TEST(Policy, reads_path_rules_and_job_rules) {
   EXPECT_EQ(policy->paths.at(0).verbs, bit(Verb::Read) | bit(Verb::List));
   EXPECT_EQ(policy->jobs->at(0).capabilities, bit(Capability::Write));
   EXPECT_EQ(policy->jobs->at(0).executors->at(0).text(), "http");
-  EXPECT_FALSE(policy->jobs->at(0).secrets);
+  EXPECT_TRUE(policy->jobs->at(0).secrets.value().empty());
+  EXPECT_EQ(policy->jobs->at(0).processors.value().at(0).text(), "log");
   EXPECT_TRUE(policy->warnings.empty());
+}
+
+TEST(Policy, explicit_limits_keep_the_meaning_and_the_layout) {
+  const std::string upgraded = with_explicit_limits(
+      R"({"job": {"a": {"capabilities": ["write"] }, "b": {"capabilities": ["read"]}}})");
+  EXPECT_EQ(upgraded, R"({"job": {"a": {"capabilities": ["write"], "secrets": ["**"], )"
+                      R"("processors": ["**"] }, "b": {"capabilities": ["read"]}}})");
+  EXPECT_FALSE(parse_policy(upgraded)->jobs->at(0).has_limits());
+  EXPECT_EQ(with_explicit_limits(upgraded), upgraded);
+  EXPECT_EQ(with_explicit_limits("{"), "{");
+
+  std::string largest = R"({"job":{"0":{})";
+  for (int i = 1; largest.size() + 40 < kPolicyLimitBytes; ++i)
+    largest += ",\"" + std::to_string(i) + R"(":{"capabilities":["write"]})";
+  EXPECT_TRUE(parse_stored_policy(with_explicit_limits(largest + "}}"), Omitted::Safe));
+}
+
+TEST(Policy, an_update_keeps_processors_and_must_name_the_secrets) {
+  const auto rule = [](const std::string& fields) {
+    return R"({"job": {"a": {"capabilities": ["write"])" + fields + "}}}";
+  };
+  const std::string stored = rule(R"(, "secrets": ["a/*"], "processors": "files")");
+  EXPECT_THAT(with_kept_limits(rule(""), stored).error().message,
+              HasSubstr(R"(add "secrets": ["a/*"] to the rule)"));
+  EXPECT_EQ(with_kept_limits(rule(R"(, "secrets": [])"), stored).value(),
+            rule(R"(, "secrets": [], "processors": "files")"));
+  for (const std::string& other : {std::string(), rule(""), rule(R"(, "secrets": [ ])")})
+    EXPECT_EQ(with_kept_limits(rule(""), other).value(), rule(""));
 }
 
 TEST(Policy, a_mistake_is_an_error_with_its_position) {

@@ -12,25 +12,25 @@ namespace {
 constexpr std::size_t kSearchedLines = 20;
 constexpr std::size_t kSearchedLineBytes = 4096;
 
-void append_without_userinfo(std::string_view word, std::string* text) {
+void append_without_userinfo(std::string_view word, std::string_view mask, std::string* text) {
   for (std::size_t scheme = word.find("://"); scheme != word.npos; scheme = word.find("://")) {
     text->append(word.substr(0, scheme + 3));
     word.remove_prefix(scheme + 3);
     const std::size_t at = word.substr(0, word.find('/')).rfind('@');
     if (at == word.npos) continue;
-    text->append("***");
+    text->append(mask);
     word.remove_prefix(at);
   }
   text->append(word);
 }
 
 // A parameter without a name is all value.
-void append_without_values(std::string_view query, std::string* text) {
+void append_without_values(std::string_view query, std::string_view mask, std::string* text) {
   for (;;) {
     const std::string_view parameter = query.substr(0, query.find('&'));
     const std::size_t equals = parameter.find('=');
     const std::size_t value = equals == parameter.npos ? 0 : equals + 1;
-    text->append(parameter.substr(0, value)).append(value < parameter.size() ? "***" : "");
+    text->append(parameter.substr(0, value)).append(value < parameter.size() ? mask : "");
     if (parameter.size() == query.size()) return;
     text->push_back('&');
     query.remove_prefix(parameter.size() + 1);
@@ -38,12 +38,12 @@ void append_without_values(std::string_view query, std::string* text) {
 }
 
 // Servers quote a request without its host, as in "Cannot GET /a?token=1", so a path is enough.
-void append_masked_word(std::string_view word, std::string* text) {
+void append_masked_word(std::string_view word, std::string_view mask, std::string* text) {
   const std::size_t mark = word.find('?');
-  if (mark == word.npos || word.find('/') > mark) return append_without_userinfo(word, text);
+  if (mark == word.npos || word.find('/') > mark) return append_without_userinfo(word, mask, text);
   const std::size_t end = word.find_last_not_of("'),.:;\\]}") + 1;
-  append_without_userinfo(word.substr(0, mark + 1), text);
-  append_without_values(word.substr(mark + 1, end - mark - 1), text);
+  append_without_userinfo(word.substr(0, mark + 1), mask, text);
+  append_without_values(word.substr(mark + 1, end - mark - 1), mask, text);
   text->append(word.substr(end));
 }
 
@@ -144,11 +144,11 @@ std::string_view error_line_of(std::string_view output) {
   return has_url ? line.substr(url_end + 3) : line;
 }
 
-std::string mask_urls(std::string_view text) {
+std::string mask_urls(std::string_view text, std::string_view mask) {
   std::string masked;
   while (!text.empty()) {
     const std::string_view word = text.substr(0, text.find_first_of(" \t\r\n\"<>`"));
-    append_masked_word(word, &masked);
+    append_masked_word(word, mask, &masked);
     masked.append(text.substr(word.size(), 1));
     text.remove_prefix(std::min(word.size() + 1, text.size()));
   }

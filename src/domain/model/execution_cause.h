@@ -22,9 +22,9 @@ std::string http_status_text(std::uint32_t status);
 // The executor's error, which is the first line of a failure's output. It omits a request's URL.
 std::string_view error_line_of(std::string_view output);
 
-// Replaces the user information and the query values of each URL with "***". Mask a text before
+// Replaces the user information and the query values of each URL with `mask`. Mask a text before
 // shortening it, because a part of a URL may not be recognized.
-std::string mask_urls(std::string_view text);
+std::string mask_urls(std::string_view text, std::string_view mask = "***");
 
 // "timed out after 30s", "exit code 1: no such table". It quotes the output, so clear that for a
 // caller who may not read it. Empty while it runs, and for a success without an HTTP error.

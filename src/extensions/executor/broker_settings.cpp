@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "domain/model/credentials/masked_text.h"
 #include "extensions/executor/config_text.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
@@ -32,7 +33,8 @@ std::string describe_broker_settings(const Descriptor& descriptor, const Config&
     if (value.empty()) continue;
     const bool is_hidden = descriptor.secret_examples.contains(std::string(setting.name));
     text.append(" ").append(setting.name).append("=");
-    text.append(is_hidden ? std::string(process::kMaskText) : go::quote(value));
+    text.append(is_hidden ? std::string(process::kMaskText)
+                          : go::quote(model::mask_text(value, "***")));
   }
   return text + "\n";
 }

@@ -1,13 +1,16 @@
 #include <algorithm>
-#include <system_error>
 
+#include "domain/model/credentials/processor_paths.h"
 #include "extensions/processor/processor.h"
 #include "lib/base/file.h"
+#include "lib/base/try.h"
 
 namespace dkron::processor {
 namespace {
 
-constexpr std::string_view kUsualDirectory = "/var/log/dkron";
+// Output can contain anything, so only the server's user and group may read it.
+constexpr unsigned kLogDirectoryMode = 0750;
+constexpr unsigned kLogFileMode = 0640;
 
 // Node names come from other machines.
 std::string file_name(const model::Execution& execution) {
@@ -26,19 +29,17 @@ class FilesProcessor final : public Processor {
 
   std::string destination(const Settings& settings) const override {
     const std::string_view directory = setting(settings, "log_dir");
-    return std::string(directory.empty() ? kUsualDirectory : directory);
+    return std::string(directory.empty() ? model::kLogDirectory : directory);
   }
 
   Result<std::string> process(const model::Execution& execution,
                               const Settings& settings) override {
     const std::string directory = destination(settings);
-    std::error_code error;
-    std::filesystem::create_directories(directory, error);
-    if (error) return fail(ErrorCode::Io, directory + ": " + error.message());
+    DK_TRY(make_directories(directory, kLogDirectoryMode));
     std::string path = directory + "/" + file_name(execution);
     // An output that is forwarded is recorded, too: its copy is not worth the wait for the disk.
     const auto write = is_forwarded(settings) ? write_file : write_file_durably;
-    if (auto written = write(path, execution.output, 0644); !written) return fail(written.error());
+    DK_TRY(write(path, execution.output, kLogFileMode));
     return path;
   }
 };

@@ -217,6 +217,11 @@ TEST(FilesProcessor, writes_a_file_for_each_attempt) {
   ASSERT_TRUE(note) << note.error().message;
   EXPECT_EQ(*note, log_dir + "/1766000000000000005-n_1.log");
   EXPECT_EQ(read_file(*note, 100).value_or(""), "out\n");
+  using std::filesystem::perms;
+  for (const std::string& path : {log_dir, *note}) {
+    const perms mode = std::filesystem::status(path).permissions();
+    EXPECT_EQ(mode & (perms::others_all | perms::group_write), perms::none) << path;
+  }
   ASSERT_TRUE(write_file_durably(directory.path() / "file", ""));
   EXPECT_FALSE(
       processor->process(execution(), {{"log_dir", (directory.path() / "file").string()}}));

@@ -131,11 +131,11 @@ bool use_spare(const Path& spare, const Path& path) {
   return ::renameat2(AT_FDCWD, spare.c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE) == 0;
 }
 
-Result<void> make_directories(const Path& directory) {
+Result<void> make_directories(const Path& directory, unsigned mode) {
   Path so_far;
   for (const Path& part : directory) {
     so_far /= part;
-    if (::mkdir(so_far.c_str(), 0700) == 0 || errno == EEXIST) continue;
+    if (::mkdir(so_far.c_str(), mode) == 0 || errno == EEXIST) continue;
     const int error = errno;
     std::error_code ignored;
     if (!std::filesystem::is_directory(so_far, ignored)) return fail_errno(so_far.string(), error);

@@ -56,8 +56,8 @@ Result<void> fsync_directory(const Path& directory);
 // Makes `path` of the file `spare`, which costs a part of what a new file does. False, and nothing
 // is changed, when there is no such spare, `path` exists, or the file system cannot do it.
 bool use_spare(const Path& spare, const Path& path);
-// mkdir -p; new directories get mode 0700, since job definitions hold secrets.
-Result<void> make_directories(const Path& directory);
+// mkdir -p; new directories get mode 0700 by default, since job definitions hold secrets.
+Result<void> make_directories(const Path& directory, unsigned mode = 0700);
 
 // Takes an exclusive advisory lock, which is held until the last copy of the descriptor is closed.
 // Conflict when another process still has it after `patience`: one that is just ending needs a

@@ -107,7 +107,7 @@ class Tokens(AccessTest):
         reset.touch()
         second = Caller(server, server.call("POST", "/v1/acl/bootstrap").json)
         self.assert_denied(server.call("POST", "/v1/acl/bootstrap"), "already been bootstrapped")
-        self.assertEqual(second.ok("POST", "/v1/acl/tokens", {})["type"], "client")
+        self.assertEqual(second.ok("POST", "/v1/acl/tokens", {"policies": ["default"]})["type"], "client")
         listed = second.call("GET", "/v1/acl/tokens")
         self.assertEqual(len(listed.json), 3)
         self.assertNotIn("secret", listed.text)

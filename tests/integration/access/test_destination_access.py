@@ -13,7 +13,8 @@ OWN_PATHS = {"/v1/destinations/billing-*": {"capabilities": ["read", "update", "
 class Teams(AccessTest):
     def setUp(self):
         _, self.admin = self.secured()
-        self.team = self.admin.grant("billing", {"job": {"billing-*": {"capabilities": EVERYTHING}}, "path": OWN_PATHS})
+        rules = {"billing-*": {"capabilities": EVERYTHING, "processors": ["webhook"]}}
+        self.team = self.admin.grant("billing", {"job": rules, "path": OWN_PATHS})
         self.hook, self.ops = Hook(self), Hook(self)
         self.own = {"url": self.hook.url, "jobs": ["billing-*"]}
         self.admin.ok("PUT", "/v1/destinations/ops", {"url": self.ops.url})
@@ -32,7 +33,7 @@ class Teams(AccessTest):
         self.assertEqual([one["destination"] for one in tested], ["destination billing-chat"])
         self.assertEqual(self.ops.requests, [])
 
-        only_log = {"billing-*": {"capabilities": EVERYTHING, "processors": ["log"]}}
+        only_log = {"billing-*": {"capabilities": EVERYTHING}}
         limited = self.admin.grant("limited", {"job": only_log, "path": OWN_PATHS})
         self.assert_denied(limited.call("PUT", path, self.own), "webhook")
 

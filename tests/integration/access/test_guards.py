@@ -13,7 +13,7 @@ from test_access import AccessTest, job
 from test_access_matrix import field
 
 TEAM = {"job": {"team-*": {"capabilities": ["read", "logs", "run", "toggle", "write"],
-                           "executors": ["http", "grpc", "rabbitmq"]}}}
+                           "executors": ["http", "grpc", "rabbitmq"], "secrets": ["url"]}}}
 HOUR = {"from": "2020-01-01T00:00:00Z", "to": "2020-01-01T01:00:00Z"}
 
 
@@ -74,6 +74,8 @@ class ConfinedJobs(ClusterTest):
 
         team.ok(server, "POST", "/v1/jobs", request_job("team-d", url, tlsRootCAsFile=secured.authority))
         self.assertEqual(run("team-d")[1], 2)
+        secured.client(server, policies=["operator"]).ok(server, "POST", "/v1/jobs", {**stolen, "name": "ops"})
+        assert_refused("ops")
         self.assertNotIn("is_confined", admin.ok(server, "POST", "/v1/jobs", stolen))
         self.assertEqual(run("team-a")[1], 2)
 

@@ -73,7 +73,8 @@ class Alerts(ServerTest):
         call = self.node.call
         admin = eventually(lambda: call("POST", "/v1/acl/bootstrap").json.get("secret"), "the first token")
         headers = {"Authorization": "Bearer " + admin}
-        call("PUT", "/v1/acl/policies/team", {"job": {"job*": {"capabilities": ["read", "write"]}}}, headers)
+        rule = {"capabilities": ["read", "write"], "processors": ["webhook"]}
+        call("PUT", "/v1/acl/policies/team", {"job": {"job*": rule}}, headers)
         team = call("POST", "/v1/acl/tokens", {"policies": ["team"]}, headers).json["secret"]
         call("POST", "/v1/jobs", {"name": "job", "schedule": "@manually",
                                   "metadata": {"notify_webhook": self.node.address + "/v1/jobs"}}, headers)

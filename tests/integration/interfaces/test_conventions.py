@@ -27,7 +27,8 @@ FREE_NAMES = {"acl policy apply NAME", "calendar set NAME", "context add NAME", 
 REQUIRED_FLAGS = {"job backfill": "--from=3h --to=now --dry-run", "job hold": "--reason=test", "job rollback": "--to=1",
                   "pipeline mark": "--done --reason=test", "simulate": "--to=5h", "snapshot restore": "--only --yes",
                   "owed mark": "--reason=test",
-                  "acl token create": "--name=test", "job create": "--schedule=@daily --url=http://example.invalid"}
+                  "acl token create": "--policy=readonly",
+                  "job create": "--schedule=@daily --url=http://example.invalid"}
 NOTHING_TO_LIST = {"keys list": "the cluster manages its gossip keys", "recover diff": "fenced"}
 TIME_FLAG = re.compile(r"--(since|until|at|expires) |--(from|to) string .*range")
 KIT = ROOT / "tests/upgrade/fixtures/1.2.0/managed/recovery-kit"

@@ -132,7 +132,7 @@ class Output(unittest.TestCase):
         self.assertIn("cannot write to standard output", result.stderr)
 
     def test_a_full_disk_fails_a_command_whose_secret_it_loses_and_warns_after_others(self):
-        for line, status in (("keygen", 1), ("acl token create --name=lost", 1), ("members", 0),
+        for line, status in (("keygen", 1), ("acl token create --name=lost -p readonly", 1), ("members", 0),
                              ("pool apply unprinted --max-running=1", 0)):
             with self.subTest(line), open("/dev/full", "w") as full:
                 result = subprocess.run([BINARY, *line.split()], stdout=full, stderr=subprocess.PIPE, text=True,
@@ -142,14 +142,15 @@ class Output(unittest.TestCase):
         self.dkron("pool delete unprinted")
 
     def test_a_new_secret_is_only_in_the_data(self):
-        for line, field in (("keygen", "key"), ("acl token create --name=ci", "secret"),
+        for line, field in (("keygen", "key"), ("acl token create --name=ci -p readonly", "secret"),
                             ("join-token create --agent", "token")):
             result = self.dkron(f"{line} -o json")
             self.assertNotIn(json.loads(result.stdout)[field], result.stderr)
 
     def test_a_terminal_has_one_format_for_times_and_a_pipe_keeps_its_own(self):
         for line in ("job ls", "job next export", "job status export", "job executions export", "runs",
-                     "job explain export", "pipeline show export", "acl token create --name=shown", "simulate --to=1h",
+                     "job explain export", "pipeline show export", "acl token create --name=shown -p readonly",
+                     "simulate --to=1h",
                      "job create other --schedule=@daily --url=http://example.invalid --dry-run"):
             with self.subTest(line):
                 shown = self.on_terminal(line)

@@ -45,7 +45,8 @@ std::vector<StoredSample> stored_samples() {
       // A new address also gets a new address_id.
       {"v/~destination/a", "Destination", "name: 'a'",
        "name sealed_address plain_address created_at changed_at changed_by is_of_team"},
-      {"t/p/a", "AclPolicy", "", "name"},
+      // The rules are compared as version 12 stores them.
+      {"t/p/a", "AclPolicy", "", "name has_safe_defaults"},
       {"t/t/a", "AclToken", "", ""},
       {"m/drained", "DrainedNodes", "", "list.since list.by"},
       {"m/scheduler", "SchedulerState", "",

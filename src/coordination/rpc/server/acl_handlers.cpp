@@ -36,7 +36,6 @@ state::IssuedToken read_token(const pro::Token& message) {
                     .policies = {message.policies().begin(), message.policies().end()},
                     .expires_at = model::get_wire_time(message.expire_time())};
   if (token.is_management) std::erase(token.policies, "default");
-  if (!token.is_management && token.policies.empty()) token.policies = {"default"};
   return {std::move(token), message.secret()};
 }
 
@@ -101,9 +100,9 @@ void Handlers::upsert_policy(const CallPtr& call, const grpc::ByteBuffer& bytes)
     }
     if (!require_admin(call)) return;
     admin.save_policy(policy.name(), policy.rules(), write_options_of(call),
-                      [call](const Result<std::vector<std::string>>& warnings) {
+                      [call](const Result<state::SavedPolicy>& saved) {
                         reply_success<pro::ACLPolicyUpsertResponse>(
-                            call, warnings.transform([](const auto&) {}));
+                            call, saved.transform([](const auto&) {}));
                       });
   });
 }

@@ -180,12 +180,13 @@ void Handlers::get_job(const CallPtr& call, const ByteBuffer& bytes) const {
         call->fail(job.error(), text_of_missing(job.error()));
         return;
       }
+      const auto visible = state::redacted(call->grant(), *job);
+      const auto& settings = (visible ? *visible : *job).executor_config;
       types::v1::GetJobResponse response;
       response.mutable_job()->set_name(job->name);
       response.mutable_job()->set_executor(job->executor);
       auto& config = *response.mutable_job()->mutable_executor_config();
-      if (job->executor_config)
-        config.insert(job->executor_config->begin(), job->executor_config->end());
+      if (settings) config.insert(settings->begin(), settings->end());
       call->reply(response);
     });
   });
@@ -409,9 +410,7 @@ void Handlers::active_executions(const CallPtr& call, const ByteBuffer&) const {
       std::erase_if(active->executions, [&grant](const model::Execution& run) {
         return !grant.allows(auth::Capability::Read, run.job_name);
       });
-      for (model::Execution& run : active->executions) {
-        if (!grant.allows(auth::Capability::Logs, run.job_name)) run.output.clear();
-      }
+      for (model::Execution& run : active->executions) state::redact(grant, &run);
       call->reply(to_message(*active, kActiveRunsBytes));
     };
     if (active->executions.size() <= call->grant().principal().names_per_turn()) return reply();

@@ -19,7 +19,7 @@ OnWritten without_payload(OnDone done) {
   };
 }
 
-// A directory must not count, because the `files` processor lets a job create one anywhere.
+// A directory must not count, because the `files` processor can create one anywhere.
 bool is_reset_file(const Path& path) {
   std::error_code ignored;
   return std::filesystem::is_regular_file(std::filesystem::symlink_status(path, ignored));
@@ -28,6 +28,12 @@ bool is_reset_file(const Path& path) {
 }  // namespace
 
 void AccessAdmin::save_token(IssuedToken wanted, WriteOptions options, OnToken done) {
+  const auth::Token& token = wanted.token;
+  if (!token.is_management && !token.is_session && token.policies.empty()) {
+    return done(
+        invalid("a client token needs at least one policy; list it in policies, such as "
+                "\"readonly\". \"default\" allows writing every job and using every secret"));
+  }
   submit_token(std::move(wanted), std::nullopt, std::move(options), std::move(done));
 }
 
@@ -113,9 +119,13 @@ void AccessAdmin::save_policy(const std::string& name, const std::string& rules,
   command.mutable_policy()->set_name(name);
   command.mutable_policy()->set_rules(rules);
   control_.submit({Kind::SetPolicy, command.SerializeAsString(), std::move(options)},
-                  [warnings = std::move(policy->warnings),
-                   done = std::move(done)](const Result<std::string>& written) {
-                    done(written.transform([&warnings](const std::string&) { return warnings; }));
+                  [saved = SavedPolicy{rules, std::move(policy->warnings)},
+                   done = std::move(done)](const Result<std::string>& payload) mutable {
+                    if (!payload) return done(fail(payload.error()));
+                    store::AclPolicy stored;
+                    if (!payload->empty() && stored.ParseFromString(*payload))
+                      saved.rules = stored.rules();
+                    done(std::move(saved));
                   });
 }
 

@@ -25,6 +25,11 @@ struct IssuedToken {
   std::string secret{};
 };
 
+struct SavedPolicy {
+  std::string rules;  // As stored, with the limits that the update has kept.
+  std::vector<std::string> warnings;
+};
+
 class AccessAdmin {
  public:
   AccessAdmin(Control& control, const auth::AccessTable& table, const Path& data_directory)
@@ -41,8 +46,7 @@ class AccessAdmin {
   // Saves a management token, and uses up the reset file. Forbidden unless may_bootstrap().
   void bootstrap(IssuedToken wanted, WriteOptions options, OnToken done);
 
-  // Responds with the policy's warnings.
-  using OnPolicy = std::function<void(Result<std::vector<std::string>>)>;
+  using OnPolicy = std::function<void(Result<SavedPolicy>)>;
   void save_policy(const std::string& name, const std::string& rules, WriteOptions options,
                    OnPolicy done);
   // Deleting a policy that replaces a built-in one brings the built-in one back.

@@ -7,6 +7,10 @@
 namespace dkron::state {
 namespace {
 
+auth::Omitted omitted_limits(bool has_safe_defaults) {
+  return has_safe_defaults ? auth::Omitted::Safe : auth::Omitted::Unlimited;
+}
+
 // Adds the row to the table, if there is one. False if the row is damaged.
 bool read_access_row(std::string_view key, std::string_view value, auth::AccessTable* table) {
   const auto parse = [value](auto& message) {
@@ -19,7 +23,8 @@ bool read_access_row(std::string_view key, std::string_view value, auth::AccessT
   } else if (key.starts_with(kPolicyRows)) {
     store::AclPolicy policy;
     if (!parse(policy) || key.substr(kPolicyRows.size()) != policy.name()) return false;
-    if (table != nullptr) table->set_policy(policy.name(), policy.rules());
+    if (table != nullptr)
+      table->set_policy(policy.name(), policy.rules(), omitted_limits(policy.has_safe_defaults()));
   } else if (key.starts_with(kTokenRows)) {
     store::AclToken token;
     if (!parse(token) || key.substr(kTokenRows.size()) != token.accessor()) return false;
@@ -74,7 +79,8 @@ Result<auth::AccessTable> load_access_table(const store::Reader& reader) {
 
 void update_access_table(const Change& change, auth::AccessTable* table) {
   if (const auto* policy = std::get_if<PolicyChanged>(&change))
-    return table->set_policy(policy->name, policy->rules);
+    return table->set_policy(policy->name, policy->rules,
+                             omitted_limits(policy->has_safe_defaults));
   const auto* token = std::get_if<TokenChanged>(&change);
   if (token == nullptr) return;
   table->set_bootstraps(std::max(table->bootstraps(), token->bootstraps));

@@ -4,6 +4,7 @@
 #include "core/state/access/access_rows.h"
 #include "core/state/access/revocations.h"
 #include "core/state/access/rules.h"
+#include "domain/auth/explicit_limits.h"
 #include "domain/model/rows.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
@@ -62,6 +63,19 @@ Result<store::AclState> access_state(Txn& txn) {
   return state;
 }
 
+// Empty if there is no such policy.
+Result<std::string> read_current_rules(const store::Reader& reader, const std::string& name) {
+  DK_ASSIGN(const auto row, find_message<store::AclPolicy>(reader, access_key(kPolicyRows, name)));
+  if (row) return row->rules();
+  const auto builtin = auth::builtin_policies().find(name);
+  return builtin == auth::builtin_policies().end() ? "" : builtin->second->text;
+}
+
+void put_policy(Txn& txn, const store::AclPolicy& policy) {
+  txn.put(access_key(kPolicyRows, policy.name()), policy);
+  txn.publish(PolicyChanged{policy.name(), policy.rules(), policy.has_safe_defaults()});
+}
+
 void put_token(Txn& txn, const store::AclToken& token, store::AclState* state) {
   txn.put(access_key(kTokenRows, token.accessor()), token);
   txn.batch().put(access_key(kTokenHashRows, token.secret_hash()), token.accessor());
@@ -117,11 +131,36 @@ Result<void> keep_access_row(Txn& txn, const std::string& key, const std::string
 
 }  // namespace
 
-Result<void> prepare_set_policy(const PrepareContext&, store::SetPolicyCommand* command) {
-  DK_TRY(auth::check_policy_name(command->policy().name()));
-  if (command->policy().name() == auth::kAdminPolicy)
+store::AclPolicy with_safe_defaults(store::AclPolicy policy) {
+  if (!policy.has_safe_defaults()) policy.set_rules(auth::with_explicit_limits(policy.rules()));
+  policy.set_has_safe_defaults(true);
+  return policy;
+}
+
+Result<void> upgrade_policies(Txn& txn) {
+  DK_ASSIGN(const auto policies,
+            list_messages<store::AclPolicy>(txn.batch(), std::string(kPolicyRows)));
+  for (const store::AclPolicy& policy : policies) {
+    if (!policy.has_safe_defaults()) put_policy(txn, with_safe_defaults(policy));
+  }
+  return {};
+}
+
+Result<void> prepare_set_policy(const PrepareContext& context, store::SetPolicyCommand* command) {
+  store::AclPolicy& policy = *command->mutable_policy();
+  DK_TRY(auth::check_policy_name(policy.name()));
+  if (policy.name() == auth::kAdminPolicy)
     return invalid("the built-in policy \"admin\" cannot be replaced");
-  return auth::parse_policy(command->policy().rules()).transform([](const auth::Policy&) {});
+  if (command->is_copy())
+    return auth::parse_stored_policy(policy.rules(), auth::Omitted::Safe).transform([](auto&&) {});
+  DK_ASSIGN(const auto cluster,
+            read_message<store::ClusterState>(context.reader, store::keys::kCluster));
+  policy.set_has_safe_defaults(cluster_version_of(cluster) >= kSafeDefaultsVersion);
+  if (!policy.has_safe_defaults())
+    return auth::parse_policy(policy.rules()).transform([](auto&&) {});
+  DK_ASSIGN(const std::string replaced, read_current_rules(context.reader, policy.name()));
+  DK_ASSIGN(*policy.mutable_rules(), auth::with_kept_limits(policy.rules(), replaced));
+  return {};
 }
 
 Result<Outcome> apply_set_policy(Txn& txn, const store::SetPolicyCommand& command) {
@@ -131,10 +170,12 @@ Result<Outcome> apply_set_policy(Txn& txn, const store::SetPolicyCommand& comman
   if (!stored && state.policies() >= kPoliciesLimit)
     return refuse(ErrorCode::Conflict, "there are already 1000 policies; delete unused ones");
   if (!stored) state.set_policies(state.policies() + 1);
-  txn.put(key, command.policy());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  const bool is_upgraded = version >= kSafeDefaultsVersion;
+  const auto policy = is_upgraded ? with_safe_defaults(command.policy()) : command.policy();
+  put_policy(txn, policy);
   txn.put(kAccessStateKey, state);
-  txn.publish(PolicyChanged{command.policy().name(), command.policy().rules()});
-  return Outcome{};
+  return is_upgraded ? accept(policy) : Outcome{};
 }
 
 Result<Outcome> apply_delete_policy(Txn& txn, const store::DeletePolicyCommand& command) {
@@ -229,6 +270,8 @@ Result<void> carry_over_access(Txn& txn, std::uint32_t generation) {
   store::GenerationBatch beside(txn.batch(), generation);
   Changes unpublished;  // The table is loaded again after a restore.
   Txn restored(beside, txn.index(), unpublished);
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kSafeDefaultsVersion) DK_TRY(upgrade_policies(restored));
   auto current = txn.find<store::AclState>(state_key);
   if (!current || !*current) return current.transform([](const auto&) {});
   DK_ASSIGN(const auto archived, restored.find<store::AclState>(state_key));

@@ -48,9 +48,9 @@ class AccessCluster {
     command.set_accessor(accessor);
     return apply(Kind::DeleteToken, command);
   }
-  void upgrade() {
+  void upgrade(ClusterVersion version = 9) {
     store::SetClusterVersionCommand command;
-    command.set_version(9);
+    command.set_version(version);
     ASSERT_EQ(apply(Kind::SetClusterVersion, command), ErrorCode::Ok);
   }
   void adopt_from(const AccessCluster& fenced) {
@@ -150,6 +150,37 @@ TEST(Tokens, a_new_cluster_takes_those_of_a_lost_one_once) {
   AccessCluster empty(3);
   empty.restore(lost.snapshot());
   EXPECT_THAT(empty.accessors(), UnorderedElementsAre("ci"));
+}
+
+TEST(Policies, keep_their_meaning_through_the_upgrade_a_restore_and_a_copy) {
+  const std::string rules = R"({"job": {"a": {"capabilities": ["write"]}}})";
+  store::SetPolicyCommand command;
+  command.mutable_policy()->set_name("team");
+  command.mutable_policy()->set_rules(rules);
+  const auto expect_all_secrets = [&rules](const AccessCluster& cluster, bool is_explicit) {
+    const auth::PolicyPtr policy = load_access_table(cluster.reader())->find_policy("team");
+    ASSERT_NE(policy, nullptr);
+    EXPECT_FALSE(policy->jobs->at(0).has_limits());
+    EXPECT_EQ(policy->text != rules, is_explicit);
+  };
+  AccessCluster old(1);
+  old.upgrade(kSafeDefaultsVersion - 1);
+  ASSERT_EQ(old.apply(Kind::SetPolicy, command), ErrorCode::Ok);
+  expect_all_secrets(old, false);
+  const std::string snapshot = old.snapshot();
+  old.upgrade(kSafeDefaultsVersion);
+  expect_all_secrets(old, true);
+
+  AccessCluster restored(2);
+  restored.upgrade(kSafeDefaultsVersion);
+  restored.restore(snapshot);
+  expect_all_secrets(restored, true);
+
+  AccessCluster merged(3);
+  merged.upgrade(kSafeDefaultsVersion);
+  command.set_is_copy(true);
+  ASSERT_EQ(merged.apply(Kind::SetPolicy, command), ErrorCode::Ok);
+  expect_all_secrets(merged, true);
 }
 
 store::AuditBatch audit_batch(std::uint64_t first, int count, store::AuditRecord::Outcome outcome) {

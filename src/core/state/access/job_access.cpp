@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "core/state/views.h"
+#include "domain/model/credentials/masks.h"
+#include "domain/model/credentials/processor_paths.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -39,16 +41,35 @@ Result<void> authorize_key(const store::Reader& reader, const auth::Grant& grant
                                    "other job may have it");
 }
 
+Result<void> authorize_paths(const auth::Grant& grant,
+                             const std::vector<model::ProcessorPath>& paths,
+                             const model::Job& stored) {
+  const auto kept = model::find_privileged_paths(stored);
+  for (const model::ProcessorPath& path : paths) {
+    if (std::ranges::contains(kept, path)) continue;
+    const std::string allowed = path.processor == "files"
+                                    ? "a directory in " + std::string(model::kLogDirectory)
+                                    : "a network address";
+    return auth::deny(grant.principal(), "may not set " + path.setting + " of the processor " +
+                                             path.processor + " to " +
+                                             go::quote(path.value.substr(0, 256)) + ". Use " +
+                                             allowed + ", or have an administrator save the job");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> authorize_save(const store::Reader& reader, const auth::Grant& grant,
                             const model::Job& job) {
   DK_TRY(grant.check_definition(job));
-  if (grant.principal().is_admin ||
-      (!job.is_child() && job.needs.empty() && job.concurrency_key.empty()))
+  if (grant.principal().is_admin) return {};
+  const auto paths = model::find_privileged_paths(job);
+  if (!job.is_child() && job.needs.empty() && job.concurrency_key.empty() && paths.empty())
     return {};
   DK_ASSIGN(const auto found, find_job(reader, job.name));
   const model::Job stored = found.value_or(model::Job());
+  DK_TRY(authorize_paths(grant, paths, stored));
   const std::vector<std::string> earlier_parents = stored.all_parents();
   for (const std::string& parent : job.all_parents()) {
     if (!std::ranges::contains(earlier_parents, parent) &&
@@ -78,6 +99,7 @@ bool needs_store(const auth::Grant& grant, const model::RunInputsPtr& inputs) {
 Result<void> authorize_inputs(const store::Reader& reader, const auth::Grant& grant,
                               const std::string& job, const model::RunInputsPtr& inputs) {
   if (!needs_store(grant, inputs)) return {};
+  DK_TRY(model::check_not_masked(*inputs));
   DK_ASSIGN(const auto stored, find_job(reader, job));
   if (!stored) return fail(ErrorCode::NotFound, "job " + job + " not found");
   if (!stored->inputs.empty()) return model::check_run(stored->inputs, inputs);
@@ -96,7 +118,24 @@ void stamp_with_caller(const auth::Grant& grant, model::Job* job) {
     job->owner = principal.name;
 }
 
+bool may_see_credentials(const auth::Grant& grant, std::string_view job) {
+  return auth::may(grant.principal(), Capability::Write, job);
+}
+
+void redact(const auth::Grant& grant, model::Execution* execution) {
+  if (!grant.allows(Capability::Logs, execution->job_name)) execution->output.clear();
+  if (!may_see_credentials(grant, execution->job_name)) model::mask_credentials(execution);
+}
+
 std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& job) {
+  auto visible = without_hidden_jobs(grant, job);
+  if (may_see_credentials(grant, job.name)) return visible;
+  if (!visible) visible = job;
+  model::mask_credentials(&*visible);
+  return visible;
+}
+
+std::optional<model::Job> without_hidden_jobs(const auth::Grant& grant, const model::Job& job) {
   if (grant.allows_all(Capability::Read)) return std::nullopt;
   const auto is_hidden = [&grant](const std::string& name) {
     return !auth::may(grant.principal(), Capability::Read, name);

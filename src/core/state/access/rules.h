@@ -9,7 +9,11 @@
 namespace dkron::state {
 
 // apply_access.cpp
-Result<void> prepare_set_policy(const PrepareContext&, store::SetPolicyCommand* command);
+// The same policy as a cluster stores it from kSafeDefaultsVersion on. It keeps its meaning.
+store::AclPolicy with_safe_defaults(store::AclPolicy policy);
+// Does that to all stored policies.
+Result<void> upgrade_policies(Txn& txn);
+Result<void> prepare_set_policy(const PrepareContext& context, store::SetPolicyCommand* command);
 Result<Outcome> apply_set_policy(Txn& txn, const store::SetPolicyCommand& command);
 Result<Outcome> apply_delete_policy(Txn& txn, const store::DeletePolicyCommand& command);
 Result<void> prepare_set_token(const PrepareContext& context, store::SetTokenCommand* command);

@@ -9,12 +9,13 @@ namespace dkron::state {
 namespace {
 
 std::string policy_content(std::string_view value) {
-  return parse_as<store::AclPolicy>(value).rules();
+  return with_safe_defaults(parse_as<store::AclPolicy>(value)).rules();
 }
 
 Write copy_policy(std::string_view, std::string_view value) {
   store::SetPolicyCommand command;
   parse_into(value, command.mutable_policy());
+  command.set_is_copy(true);
   return make_write(Kind::SetPolicy, command);
 }
 

@@ -11,15 +11,16 @@ namespace {
 
 // Every step of a pipeline run asks about all policies, so each thread keeps those that it has
 // parsed. They are compared by their text, so the cache can never be out of date.
-auth::PolicyPtr parse_stored_policy(const std::string& rules) {
+auth::PolicyPtr parse_cached_policy(const std::string& rules) {
   constexpr std::size_t kCachedTextBytes = std::size_t{2} * 1024 * 1024;
   thread_local BoundedCache<std::uint64_t, auth::PolicyPtr> cache(kCachedTextBytes);
   const std::uint64_t key = checksum64(rules);
   if (const auto* known = cache.find(key); known != nullptr && (*known)->text == rules)
     return *known;
-  // As in auth::AccessTable, a policy that cannot be read grants nothing.
-  auto policy =
-      std::make_shared<const auth::Policy>(auth::parse_policy(rules).value_or(auth::Policy{rules}));
+  // As in auth::AccessTable, a policy that cannot be read grants nothing. Limits do not matter
+  // here.
+  auto policy = std::make_shared<const auth::Policy>(
+      auth::parse_stored_policy(rules, auth::Omitted::Safe).value_or(auth::Policy{rules}));
   cache.put(key, policy, rules.size());
   return policy;
 }
@@ -35,7 +36,7 @@ Result<bool> holds_for_each_policy(const store::Reader& reader, const Predicate&
   bool holds_for_all = true;
   DK_TRY(scan_prefix<store::AclPolicy>(
       reader, std::string(kPolicyRows), [&](std::string_view, const store::AclPolicy& row) {
-        holds_for_all = holds(auth::Principal{.policies = {parse_stored_policy(row.rules())}});
+        holds_for_all = holds(auth::Principal{.policies = {parse_cached_policy(row.rules())}});
         return holds_for_all;
       }));
   return holds_for_all;

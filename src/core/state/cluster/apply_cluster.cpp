@@ -1,4 +1,5 @@
 // The cluster's own record: its ID, its version (features.h), read-only mode and past recoveries.
+#include "core/state/access/rules.h"
 #include "core/state/cluster/rules.h"
 #include "core/state/machine.h"
 #include "core/state/subject.h"
@@ -44,6 +45,7 @@ Result<Outcome> apply_set_cluster_version(Txn& txn,
   state.set_cluster_version(command.version());
   txn.put(store::keys::kCluster, state);
   txn.publish(ClusterVersionRaised{command.version()});
+  if (command.version() >= kSafeDefaultsVersion) DK_TRY(upgrade_policies(txn));
   return Outcome{};
 }
 

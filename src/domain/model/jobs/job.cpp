@@ -4,6 +4,7 @@
 #include <charconv>
 #include <set>
 
+#include "domain/model/credentials/masks.h"
 #include "domain/model/jobs/finish_by.h"
 #include "domain/model/jobs/job_needs.h"
 #include "domain/model/news.h"
@@ -210,6 +211,7 @@ namespace {
 Result<void> validate_job(const Job& job, const TimeZone& server_zone,
                           std::optional<cron::Schedule::Kind> kind) {
   if (auto name = validate_name(job.name); !name) return name;
+  if (auto unmasked = check_not_masked(job); !unmasked) return unmasked;
   if (auto parents = validate_parents(job); !parents) return parents;
   const auto policy = cron::parse_dst_policy(job.dst_policy);
   if (auto options = validate_timer_options(job); !options) return options;

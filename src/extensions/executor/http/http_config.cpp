@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "domain/model/credentials/masked_text.h"
 #include "domain/model/unicode.h"
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
@@ -342,7 +343,7 @@ std::string dump_config(const Config& config) {
   std::string text = "map[string]string{";
   for (const auto& [key, value] : config) {
     if (text.back() != '{') text += ", ";
-    text += go::quote(key) + ":" + go::quote(redacted(key, value));
+    text += go::quote(key) + ":" + go::quote(model::mask_text(redacted(key, value), "***"));
   }
   return text + "}";
 }

@@ -71,9 +71,9 @@ void add_policy_routes(Router& router, const Services& services, state::AccessAd
     DK_ASSIGN(const auto wanted, read_policy_request(*e));
     e->audit().target = wanted.name;
     admin.save_policy(wanted.name, wanted.rules, caller_options(*e),
-                      on_success(e, [e, wanted](const std::vector<std::string>& warnings) {
-                        add_warning_header(e, warnings);
-                        return Response::json(200, policy_json(wanted.name, wanted.rules, false));
+                      on_success(e, [e, name = wanted.name](const state::SavedPolicy& saved) {
+                        add_warning_header(e, saved.warnings);
+                        return Response::json(200, policy_json(name, saved.rules, false));
                       }));
     return Response::later();
   };

@@ -39,10 +39,7 @@ Result<auth::Token> read_token_request(std::string_view body, Instant now) {
     return invalid(R"(type must be "client" or "management")");
   auth::Token token{.name = *name, .is_management = *type == "management", .expires_at = *expiry};
   const auto policies = fields->find("policies");
-  if (policies == fields->end()) {
-    if (!token.is_management) token.policies = {"default"};
-    return token;
-  }
+  if (policies == fields->end()) return token;
   const auto not_names = [] { return invalid("policies must be a list of names"); };
   if (!policies->second.is(codec::ValueKind::List)) return not_names();
   for (const codec::JsonEntry entry : policies->second) {

@@ -7,7 +7,7 @@
 
 namespace dkron::api {
 
-// Without a type the token is a client token, and without policies that has the policy "default".
+// Without a type the token is a client token.
 Result<auth::Token> read_token_request(std::string_view body, Instant now);
 
 }  // namespace dkron::api

@@ -71,7 +71,7 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   DK_ASSIGN(const auto stored,
             state::find_message<store::Destination>(reader, state::destination_key(row.name())));
   if (row.format().empty() && stored) row.set_format(stored->format());
-  row.set_is_of_team(stored ? stored->is_of_team() : grant.is_confined());
+  row.set_is_of_team(stored ? stored->is_of_team() : grant.is_team());
   if (request.has_default_url && stored && stored->format() == row.format()) {
     DK_ASSIGN(const auto current, alerts::open_address(keys.keyring, *stored));
     request.address->set_url(current.url());
@@ -86,7 +86,7 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   if (open > 0 && change.changes_address)
     change.warnings.emplace_back(
         "its open incidents are sent to the new address, and are not resolved at the old one");
-  if (row.is_of_team() && !grant.is_confined() && change.changes_address)
+  if (row.is_of_team() && !grant.is_team() && change.changes_address)
     change.warnings.emplace_back(
         "a team has added it, so its failures do not stop the heartbeat; to change that, remove it "
         "and add it again");

@@ -59,8 +59,11 @@ Result<std::vector<JobCache::Rendered>> render_jobs(const Services& services, Jo
                                                     const std::vector<state::JobRef>& jobs) {
   JobCache::Redact redact;
   if (!grant.allows_all(auth::Capability::Read))
-    redact = [&grant](const model::Job& job) { return state::redacted(grant, job); };
-  return cache.get(services.store.reader(), jobs, redact);
+    redact = [&grant](const model::Job& job) { return state::without_hidden_jobs(grant, job); };
+  const auto is_masked = [&grant](std::string_view job) {
+    return !state::may_see_credentials(grant, job);
+  };
+  return cache.get(services.store.reader(), jobs, redact, is_masked);
 }
 
 Reply answer_jobs(const ExchangePtr& exchange, std::string body, std::uint64_t total,

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/runner/deadlines/durations.h"
+#include "core/state/access/job_access.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
@@ -46,8 +47,9 @@ std::int64_t read_output_limit(std::string_view text) {
 constexpr std::size_t kListedOutputBytes = std::size_t{32} * 1024 * 1024;
 
 // Each output is read when it is written, so that one at a time is in memory.
-Result<std::string> list_page(const store::Reader& reader, const model::Job& job,
-                              std::vector<Execution> page, std::int64_t output_limit) {
+Result<std::string> list_page(const store::Reader& reader, const auth::Grant& grant,
+                              const model::Job& job, std::vector<Execution> page,
+                              std::int64_t output_limit) {
   const auto zone = TimeZone::load(job.timezone).value_or(TimeZone::utc());
   auto json = JsonWriter::array();
   for (Execution& row : page) {
@@ -56,6 +58,7 @@ Result<std::string> list_page(const store::Reader& reader, const model::Job& job
       if (auto read = state::read_output(reader, job.uid, &execution); !read)
         return fail(read.error());
     }
+    state::redact(grant, &execution);
     model::write_listed_execution(json, execution, zone, output_limit);
   }
   return json.take();
@@ -86,8 +89,7 @@ Reply answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& for
             [](const Execution& a, const Execution& b) { return a.started_at < b.started_at; });
   auto json = JsonWriter::array();
   for (Execution& execution : busy.executions) {
-    if (!exchange->grant().allows(auth::Capability::Logs, execution.job_name))
-      execution.output.clear();
+    state::redact(exchange->grant(), &execution);
     model::write_execution_fields(json.begin_object(), execution, TimeZone::utc());
     const Instant end =
         forecast && ++forecasts <= kForecastsLimit ? forecast(execution) : Instant();
@@ -144,7 +146,7 @@ Reply get_executions(const Services& services, const ExchangePtr& exchange) {
   for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
     page.push_back(std::move(executions[i]));
   }
-  DK_ASSIGN(auto body, list_page(*reader, job, std::move(page),
+  DK_ASSIGN(auto body, list_page(*reader, exchange->grant(), job, std::move(page),
                                  read_output_limit(exchange->query("output_size_limit"))));
   exchange->add_header("X-Total-Count", std::to_string(total));
   return Response::json(200, std::move(body));
@@ -152,7 +154,8 @@ Reply get_executions(const Services& services, const ExchangePtr& exchange) {
 
 Reply get_execution(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto job, state::require_job(services.store.reader(), exchange->parameter(0)));
-  DK_ASSIGN(const auto execution, require_execution(services, job, exchange->parameter(1)));
+  DK_ASSIGN(auto execution, require_execution(services, job, exchange->parameter(1)));
+  state::redact(exchange->grant(), &execution);
   return Response::json(200, model::to_json(execution, TimeZone::utc()));
 }
 

@@ -3,6 +3,7 @@
 // Dkron differs: the original can do neither.
 #include <utility>
 
+#include "core/state/access/job_access.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
@@ -41,8 +42,9 @@ void read_characters(const Services& services, const std::string& node, const mo
 // the client does, until its end is recorded.
 class Follower : public std::enable_shared_from_this<Follower> {
  public:
-  Follower(const Services& services, model::Job job, const model::Execution& run)
+  Follower(const Services& services, auth::Grant grant, model::Job job, const model::Execution& run)
       : services_(services),
+        grant_(std::move(grant)),
         job_(std::move(job)),
         id_(run.id()),
         node_(run.node_name),
@@ -74,7 +76,9 @@ class Follower : public std::enable_shared_from_this<Follower> {
     if (!stream_->write(":\n\n")) return;
     const auto self = shared_from_this();
     const auto read = [self] {
-      return state::find_execution(*self->services_.store.snapshot(), self->job_, self->id_);
+      auto run = state::find_execution(*self->services_.store.snapshot(), self->job_, self->id_);
+      if (run && *run) state::redact(self->grant_, &**run);
+      return run;
     };
     const bool is_running = part && part->is_known;
     if (is_running || !run_on_worker(services_.workers, services_.loop, read,
@@ -94,6 +98,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
   }
 
   const Services& services_;
+  const auth::Grant grant_;
   const model::Job job_;
   const std::string id_;
   const std::string node_;
@@ -216,8 +221,9 @@ Reply cancel_whole_job(const Services& services, const ExchangePtr& exchange) {
   return cancel_runs(services, exchange, 0, "");
 }
 
-Response follow(const Services& services, model::Job job, const model::Execution& run) {
-  const auto follower = std::make_shared<Follower>(services, std::move(job), run);
+Response follow(const Services& services, const auth::Grant& grant, model::Job job,
+                const model::Execution& run) {
+  const auto follower = std::make_shared<Follower>(services, grant, std::move(job), run);
   return answer_events(follower->stream(), [follower] { follower->look(); });
 }
 
@@ -259,8 +265,9 @@ Reply cancel_execution(const Services& services, const ExchangePtr& exchange) {
 Reply get_output(const Services& services, const ExchangePtr& exchange) {
   return find_run(
       services, exchange,
-      [&services](const ExchangePtr& e, model::Job job, const model::Execution& run) -> Reply {
-        if (e->flag("follow")) return follow(services, std::move(job), run);
+      [&services](const ExchangePtr& e, model::Job job, model::Execution run) -> Reply {
+        if (e->flag("follow")) return follow(services, e->grant(), std::move(job), run);
+        state::redact(e->grant(), &run);
         const model::RunKey key{job.uid, run.group, run.attempt};
         if (!run.output_truncated && !run.finished_at.is_zero())
           return Response::text(200, run.output);

@@ -36,7 +36,7 @@ constexpr std::array kTokenDeleteOptions{kAccessor};
 constexpr std::array kTokenCreateOptions{
     Option{"name", Type::String, "", "Name of the token, for job history and the audit log"},
     Option{"type", Type::String, "client", "Type of the token: client or management"},
-    Option{"policy", Type::Strings, "default", "Policy of a client token. Can be repeated."},
+    Option{"policy", Type::Strings, "", "Policy of a client token. Required; can be repeated."},
     Option{"ttl", Type::String, "", "How long the token is valid, such as 30m or 720h"},
     Option{"expires", Type::String, "",
            "When the token expires, such as 30d or 2030-01-02T03:04:05Z"}};
@@ -151,16 +151,14 @@ Result<Reply> create_acl_token(const Flags& flags) {
   if (!expiry->is_zero()) model::set_wire_time(token.mutable_expire_time(), *expiry);
   if (flags.has("policy") && type != "client")
     return usage_error("--policy is only for client tokens; a management token may do everything");
-  if (!flags.has("policy") && type == "client") {
-    token.add_policies("default");
-    std::fputs(
-        "warning: without --policy the token gets the policy \"default\". Unless you have replaced "
-        "it, that allows writing any job and using any secret\n",
-        stderr);
-  }
   for (const std::string& name : list_values(flags, "policy")) {
     if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
     token.add_policies(name);
+  }
+  if (type == "client" && token.policies().empty()) {
+    return usage_error(
+        "--policy is required: name one from `dkron acl policy list`, such as readonly. "
+        "`--policy default` allows writing every job and using every secret");
   }
   return request_token(flags, token).transform(show_token);
 }

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "domain/model/credentials/masks.h"
 #include "lib/base/clock.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
@@ -110,6 +111,14 @@ Result<Reply> export_jobs(const Flags& flags) {
   for (const std::string& name : calendars) {
     DK_ASSIGN(const auto calendar, unless_denied(store.find_calendar(name), "calendar", name));
     if (calendar) entries.push_back({jobfile::canonical_calendar(name, *calendar, now)});
+  }
+  const auto masked = std::ranges::count_if(
+      jobs, [](const model::Job& job) { return !model::check_not_masked(job); });
+  if (masked > 0) {
+    print_warnings(
+        {fmt::format("jobs with masked credentials cannot be applied ({} in this "
+                     "export); export them with a token that may write them",
+                     masked)});
   }
   for (model::Job& job : jobs) {
     jobfile::assign_set("", &job);

@@ -3,11 +3,11 @@
 
 #include <boost/json.hpp>
 
+#include "domain/model/credentials/masked_text.h"
 #include "domain/model/unicode.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "tools/cli/jobs/job_description.h"
-#include "tools/cli/jobs/masked_command.h"
 #include "tools/cli/time_text.h"
 #include "tools/jobfile/canonical.h"
 
@@ -36,17 +36,10 @@ std::string some_names(std::vector<std::string> names, std::string_view separato
   return joined(names, separator) + (more == 0 ? "" : fmt::format(" and {} more", more));
 }
 
-// Brokers take lists of addresses without a scheme, whose user information mask_urls() misses.
-std::string without_user_information(const std::string& addresses) {
-  const std::size_t at = addresses.rfind('@');
-  if (at == addresses.npos) return addresses;
-  const std::size_t scheme = addresses.find("://");
-  return addresses.substr(0, scheme < at ? scheme + 3 : 0) + "***" + addresses.substr(at);
-}
-
 std::string shown_setting(std::string_view name, const std::string& value) {
   const bool is_address = name == "url" || name == "brokerAddress";
-  std::string text = mask_credentials(is_address ? without_user_information(value) : value);
+  std::string text =
+      is_address ? model::mask_address(value, "***") : model::mask_text(value, "***");
   if (text.size() <= kShownSettingBytes) return text;
   return std::string(
              model::whole_characters(std::string_view(text).substr(0, kShownSettingBytes))) +

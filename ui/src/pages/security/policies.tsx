@@ -14,7 +14,16 @@ interface Policy {
   Builtin: boolean;
 }
 
-const EXAMPLE = '{\n  "job": {\n    "billing-*": {"capabilities": ["read", "logs", "run"]}\n  }\n}';
+const EXAMPLE = `{
+  "job": {
+    "billing-*": {
+      "capabilities": ["read", "logs", "run", "cancel", "toggle", "write"],
+      "executors": ["http"],
+      "secrets": ["billing/*"],
+      "processors": ["log"]
+    }
+  }
+}`;
 const path = (name: string) => `v1/acl/policies/${encodeURIComponent(name)}`;
 
 export const usePolicies = () =>
@@ -62,7 +71,7 @@ function Editor({ policy, taken, onClose }: { policy: Policy; taken: string[]; o
             ? 'This policy cannot be changed.'
             : policy.Builtin
               ? 'Saving replaces the built-in policy. Delete your version to get it back.'
-              : 'Job capabilities: read, logs, run, cancel, toggle and write.'
+              : 'Job capabilities: read, logs, run, cancel, toggle and write. Only listed secrets are allowed.'
         }
       />
       {saved.warning && (
