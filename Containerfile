@@ -44,6 +44,8 @@ USER 65532:65532
 WORKDIR /
 # Below /tmp, which is writable also when the root file system is not.
 ENV DKRON_INITIAL_JOB_DIR=/tmp/jobs
+# On loopback, a node could not be reached through a published port, and on any other address it would be open.
+ENV DKRON_REQUIRE_AUTH=true
 VOLUME /dkron.data
 EXPOSE 8080 8946 8946/udp 6868
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/local/bin/dkron-healthcheck"]

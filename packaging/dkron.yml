@@ -24,16 +24,15 @@ bootstrap-expect: 1
 bind-addr: 127.0.0.1:8946
 advertise-addr: 127.0.0.1:8946
 
-# Only this machine can reach the API and the web UI. Anyone who can reach them can run commands as the user that runs
-# dkron, so turn on authentication before you change this address.
+# Only this machine can reach the API and the web UI.
 http-addr: 127.0.0.1:8080
-# Require tokens. Create the first one with `dkron acl bootstrap`. A node that other machines can reach then also needs
-# TLS (see `dkron tls --help`) and a gossip encryption key.
-# acl-enabled: true
 
-# Other web pages cannot call the API, and browsers must use one of these host names or an IP address.
-cors-allowed-origins: [self]
-http-allowed-hosts: [localhost]
+# Whoever can call a node can run commands as its user, so the service does not start without authentication.
+# `dkron init` sets it up. To do so yourself, require tokens, and create the first one with `dkron acl bootstrap`.
+# A node that other machines can reach also needs TLS (see `dkron tls --help`) and a gossip encryption key.
+# acl-enabled: true
+# Or, if you trust everyone who can reach the node, start it without authentication:
+# allow-insecure-cluster: true
 
 # Gossip encryption key. Generate it with `dkron keygen`, and use the same key on every node.
 # encrypt: ""

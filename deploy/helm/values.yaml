@@ -15,7 +15,7 @@ federation:
   token: ""  # The key `token` of the other release's Secret NAME-server-join.
   servers: []  # DNS names or IP addresses of the other regions' server pods.
 
-# The next four sections each generate a Secret once, unless existingSecret names one.
+# The next four sections each generate a Secret once, unless existingSecret names one. `helm template` needs the names.
 auth:
   enabled: true
   existingSecret: ""  # Keys: username, password.
@@ -109,7 +109,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 
 # Lets the agents run Jobs in these namespaces, which must exist. Whoever can create a Job in a namespace can read its
-# Secrets, so do not list the release's own.
+# Secrets, so do not list the release's own. Needs agent.persistence.
 kubernetesExecutor:
   enabled: false
   namespaces: []

@@ -18,6 +18,7 @@
 #include "agent/addresses.h"
 #include "agent/credentials/startup.h"
 #include "agent/daemon.h"
+#include "agent/directories/stored_facts.h"
 #include "agent/launcher.h"
 #include "agent/plugins/plugins.h"
 #include "agent/recovery/stored_node.h"
@@ -26,6 +27,7 @@
 #include "agent/temporary_data_dir.h"
 #include "core/state/features.h"
 #include "domain/config/address.h"
+#include "domain/config/safe_defaults.h"
 #include "domain/model/unicode.h"
 #include "extensions/discovery/discovery.h"
 #include "extensions/notify/notifications.h"
@@ -133,11 +135,16 @@ Result<void> check_address_forms(const config::Config& config) {
 
 // A malformed address is reported where it is used.
 Result<config::Loaded> load_checked(const config::Sources& sources) {
-  return load_with_credentials(sources, [](const config::Sources& given) -> Result<config::Loaded> {
+  const auto load = [](const config::Sources& given) -> Result<config::Loaded> {
     DK_ASSIGN(config::Loaded loaded, load_node_settings(given));
+    DK_TRY(config::check_none_prevents_start(loaded.key_changes));
     DK_TRY(check_config(loaded.config));
     return loaded;
-  });
+  };
+  DK_ASSIGN(config::Loaded loaded, load_with_credentials(sources, load));
+  loaded.config.stored = read_stored_node(loaded.config);
+  config::apply_safe_defaults(&loaded);
+  return loaded;
 }
 
 Result<log::Level> read_level(const std::map<std::string, std::string>& values) {

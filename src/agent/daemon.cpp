@@ -2,6 +2,7 @@
 
 #include "agent/agent_daemon.h"
 #include "agent/directories/job_directory.h"
+#include "agent/directories/stored_facts.h"
 #include "agent/node_security.h"
 #include "agent/recovery/fenced_daemon.h"
 #include "agent/recovery/survivor_daemon.h"
@@ -12,6 +13,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
+#include "storage/raft/identity.h"
 
 namespace dkron::agent {
 namespace {
@@ -75,6 +77,10 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
   const config::Config& config = options.config;
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
   if (auto safe = check_node_security(config, *addresses); !safe) return fail(safe.error());
+  DK_TRY(check_safe_defaults(config, *addresses));
+  // First, because a refused start must leave nothing in the directory.
+  if (config.server) DK_TRY(raft::check_not_of_dkron4(config.data_dir / "raft"));
+  DK_TRY(remember_default_executors(config));
   DK_ASSIGN(options.config.job_dir, open_job_directory(config));
   if (!config.server) return open<AgentDaemon>(loop, std::move(options), std::move(*addresses));
   return open_server(loop, std::move(options), std::move(*addresses));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "domain/config/safe_defaults.h"
 #include "extensions/executor/brokers.h"
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/containers.h"
@@ -29,7 +30,9 @@ executor::Descriptor describe_shell(const BuiltinNeeds& needs) {
   return executor::shell_descriptor(needs.loop, needs.spawner,
                                     {.words_of_4_0 = shell.words_of_4_0,
                                      .env_allow = shell.env_allow,
-                                     .job_directory = needs.config.job_dir});
+                                     .job_directory = needs.config.job_dir,
+                                     .env_own = config::own_variables(needs.config),
+                                     .env_pass = shell.env_pass});
 }
 
 executor::Descriptor describe_docker(const BuiltinNeeds& needs) {

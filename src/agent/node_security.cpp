@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "agent/directories/stored_facts.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/tls/certificate_role.h"
 
@@ -28,8 +29,7 @@ struct Exposure {
 
 std::vector<Exposure> find_exposures(const config::Config& config, const Addresses& addresses) {
   std::vector<Exposure> found;
-  if (!config.security.requires_authentication() || is_loopback_host(addresses.bind.host))
-    return found;
+  if (!config::authenticates_callers(config) || is_loopback_host(addresses.bind.host)) return found;
   if (!config.tls.is_on()) {
     found.push_back({"the RPC port has no TLS, so anyone who can reach it can run commands",
                      "Set cert-file, key-file and trusted-ca-file (see `dkron tls --help`)"});
@@ -39,6 +39,19 @@ std::vector<Exposure> find_exposures(const config::Config& config, const Address
                      "Set encrypt to the same output of `dkron keygen` on every node"});
   }
   return found;
+}
+
+std::string find_open_listener(const config::Config& config, const Addresses& addresses) {
+  const auto describe = [](const std::string& setting, const std::string& host) {
+    return setting + (host.empty() ? " stands for all addresses" : " is " + host);
+  };
+  if (!is_loopback_host(addresses.bind.host)) return describe("bind-addr", addresses.bind.host);
+  if (config.server && !is_loopback_host(addresses.http.host))
+    return describe("http-addr", addresses.http.host);
+  // Something forwards that address to this node.
+  if (!is_loopback_host(addresses.gossip.host))
+    return describe("advertise-addr", addresses.gossip.host);
+  return "";
 }
 
 Result<void> check_own_role(const config::Config& config) {
@@ -74,6 +87,16 @@ net::TlsFiles http_tls_files(const config::Config& config) {
   return files;
 }
 
+config::Surroundings find_surroundings(const config::Config& config, const Addresses& addresses) {
+  return {find_open_listener(config, addresses),
+          config::must_not_serve_tokens(config) && has_stored_tokens(config.data_dir)};
+}
+
+Result<void> check_safe_defaults(const config::Config& config, const Addresses& addresses) {
+  return config::check_none_prevents_start(
+      config::find_refusals(config, find_surroundings(config, addresses)));
+}
+
 Result<void> check_node_security(const config::Config& config, const Addresses& addresses) {
   const std::vector<Exposure> exposures = find_exposures(config, addresses);
   if (exposures.empty() || config.security.allows_insecure_cluster) return check_own_role(config);
@@ -92,15 +115,12 @@ std::vector<std::string> node_security_warnings(const config::Config& config,
     warnings.push_back("allow-insecure-cluster is set on " + config.node_name + ", and " +
                        exposure.what);
   }
-  const auto own = own_certificate(config);
-  const bool checks_callers =
-      config.security.requires_authentication() ||
-      (own && (config.tls.verify_clients || own->role != net::CertificateRole::None));
-  if (!config.server && !checks_callers && !is_loopback_host(addresses.bind.host)) {
-    warnings.push_back("the agent " + config.node_name +
-                       " accepts runs from anyone who can reach its RPC port. Give it a "
-                       "certificate from `dkron tls cert create --agent`");
+  if (!config::authenticates_callers(config) && !find_open_listener(config, addresses).empty()) {
+    warnings.push_back("allow-insecure-cluster is set on " + config.node_name +
+                       ", which has no authentication, so anyone who can reach it can run "
+                       "commands. Secure the cluster as docs/operations/tls.md describes");
   }
+  const auto own = own_certificate(config);
   if (!own) return warnings;
   if (own->role == net::CertificateRole::None && config.security.requires_authentication()) {
     warnings.push_back("the certificate of " + config.node_name +

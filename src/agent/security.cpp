@@ -17,17 +17,11 @@ auth::AuditLog::Options audit_options(const config::Config& config) {
 }
 
 std::vector<std::string> api_warnings(const config::Config& config, const Addresses& addresses) {
-  if (!config.server || is_loopback_host(addresses.http.host)) return {};
-  const bool has_https = config.has_https();
-  const std::string api = "the API of " + config.node_name;
-  if (!config.security.requires_authentication()) {
-    if (has_https && config.tls.verify_clients) return {};
-    return {api +
-            " is open to the network without authentication: anyone who can reach it can run "
-            "commands. Set acl-enabled, or set http-addr to 127.0.0.1:8080"};
-  }
-  if (has_https) return {};
-  return {api + " does not use TLS, so tokens and passwords cross the network unencrypted"};
+  if (!config.server || is_loopback_host(addresses.http.host) ||
+      !config.security.requires_authentication() || config.has_https())
+    return {};
+  return {"the API of " + config.node_name +
+          " does not use TLS, so tokens and passwords cross the network unencrypted"};
 }
 
 void warn_of_open_nodes(const cluster::PeerTable& peers, std::vector<std::string>* warnings) {
@@ -63,8 +57,8 @@ std::vector<std::string> security_warnings(const config::Config& config,
 
 Security::Security(TaskLoop& loop, const config::Config& config, const Addresses& addresses)
     : is_server_(config.server),
-      browsers_{config.security.allowed_origins, config.security.allowed_hosts,
-                config.security.requires_authentication(), is_loopback_host(addresses.http.host)},
+      must_not_serve_tokens_(config::must_not_serve_tokens(config)),
+      browsers_{config.security.allowed_origins, config::accepted_hosts(config)},
       setting_warnings_(security_warnings(config, addresses)),
       authenticator_(system_clock(), {config.security.username, config.security.password,
                                       config.security.acl_enabled}),
@@ -80,8 +74,21 @@ Result<void> Security::open() {
 }
 
 Result<void> Security::load(const store::Reader& reader) {
-  return state::load_access_table(reader).transform(
-      [this](auth::AccessTable table) { authenticator_.table() = std::move(table); });
+  return state::load_access_table(reader).transform([this](auth::AccessTable table) {
+    authenticator_.table() = std::move(table);
+    require_stored_tokens();
+  });
+}
+
+// A start is refused in this case, but tokens can also arrive from a restore or another server.
+void Security::require_stored_tokens() {
+  if (!must_not_serve_tokens_ || authenticator_.is_required() ||
+      authenticator_.table().tokens().empty())
+    return;
+  authenticator_.enable_acl();
+  log::error(
+      "acl: The cluster has access tokens, so this server now requires them. Before its next "
+      "start, set acl-enabled, or set it to false to serve the data to everyone");
 }
 
 // Changes that were applied before the table was loaded are still in the loop's queue. They arrive
@@ -89,8 +96,11 @@ Result<void> Security::load(const store::Reader& reader) {
 Result<void> Security::follow(server::Replica& replica, state::Control& control,
                               api::StatusBackend& status) {
   replica.subscribe(server::Replica::Stage::BeforeIndex, [this, &replica](const auto& change) {
-    if (!std::holds_alternative<state::StateReplaced>(change))
-      return state::update_access_table(change, &authenticator_.table());
+    if (!std::holds_alternative<state::StateReplaced>(change)) {
+      state::update_access_table(change, &authenticator_.table());
+      if (std::holds_alternative<state::TokenChanged>(change)) require_stored_tokens();
+      return;
+    }
     if (const auto loaded = load(replica.store().reader()); !loaded)
       log::error("acl: Could not load the tokens and policies", {{"error", loaded.error()}});
   });

@@ -47,7 +47,10 @@ class Security {
   std::vector<std::string> warnings(const cluster::PeerTable& peers) const;
 
  private:
+  void require_stored_tokens();
+
   const bool is_server_;
+  const bool must_not_serve_tokens_;
   const api::BrowserPolicy browsers_;
   const std::vector<std::string> setting_warnings_;
   auth::Authenticator authenticator_;

@@ -44,9 +44,7 @@ class ServerDaemon final : public Daemon {
 
   // Opens nothing more if it finds a fence.
   Result<void> open() {
-    // First, because a refused start must leave nothing in the directory.
-    auto opened = raft::check_not_of_dkron4(config().data_dir / "raft");
-    if (opened) opened = open_runs();
+    auto opened = open_runs();
     if (opened) opened = open_replica();
     if (opened && fence_) return {};
     if (opened) opened = recover::set_witness_mark(config().data_dir, config().is_witness);

@@ -127,6 +127,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
   if (checked) checked = read_secrets_keys(config, warnings).transform([](const auto&) {});
   if (checked && config.server) checked = check_security_files(config);
   if (checked) checked = check_data_path(config.data_dir);
+  if (checked) checked = check_safe_defaults(config, addresses);
   if (checked) checked = check_job_directory(config);
   if (checked) checked = check_stored_node(config, warnings);
   if (checked) checked = check_listener_ports(config, addresses);

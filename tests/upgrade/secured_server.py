@@ -23,6 +23,7 @@ class SecuredServer(Server):
     def launch(self):
         self.write_keys(KEY)
         self.environment.update(LOGIN, DKRON_ACL_ENABLED="true", DKRON_SECRETS_KEY_FILE="secrets.key")
+        self.environment.setdefault("DKRON_EXECUTORS_ALLOW", "http,shell")
         return super().launch()
 
     def write_keys(self, *keys):

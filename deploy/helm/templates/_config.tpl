@@ -63,6 +63,9 @@
 {{- if and $root.Values.auth.enabled (not $isPrivate) (not (get $config "allow-insecure-cluster")) -}}
   {{- fail (printf "auth needs tls and gossipEncryption; enable both, or set %s.config.allow-insecure-cluster" $role) -}}
 {{- end -}}
+{{- if not (or $root.Values.auth.enabled (get $config "allow-insecure-cluster")) -}}
+  {{- fail (printf "without auth, anyone who can reach a pod can run commands; enable it, or set %s.config.allow-insecure-cluster" $role) -}}
+{{- end -}}
 {{- toPrettyJson $config -}}
 {{- end -}}
 

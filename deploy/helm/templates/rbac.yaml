@@ -27,6 +27,9 @@ subjects:
 {{- if not .Values.kubernetesExecutor.namespaces }}
 {{- fail "kubernetesExecutor.namespaces is empty; list the namespaces in which the agents may run Jobs" }}
 {{- end }}
+{{- if not .Values.agent.persistence.enabled }}
+{{- fail "kubernetesExecutor needs agent.persistence.enabled, because a replaced agent would otherwise abandon its running Jobs" }}
+{{- end }}
 {{- range $namespace := .Values.kubernetesExecutor.namespaces }}
 {{- /* Releases of one name in several namespaces can share a namespace for their Jobs. */}}
 {{- $role := printf "%s-executor-%s" $name $.Release.Namespace }}

@@ -1,9 +1,16 @@
 {{- $certificate := "" }}
 {{- include "dkron.checkFederation" . }}
 {{- $federationToken := include "dkron.federationToken" . }}
-{{- range $section := empty $federationToken | ternary (list "auth" "tls" "gossipEncryption" "jobSecrets") (list "auth" "jobSecrets") }}
-{{- $values := get $.Values $section }}
-{{- if and $values.enabled (not $values.existingSecret) }}
+{{- $generated := list }}
+{{- range empty $federationToken | ternary (list "auth" "tls" "gossipEncryption" "jobSecrets") (list "auth" "jobSecrets") }}
+{{- $values := get $.Values . }}
+{{- if and $values.enabled (not $values.existingSecret) }}{{ $generated = append $generated . }}{{ end }}
+{{- end }}
+{{- /* With a cluster, even an empty list has a kind. */}}
+{{- if and $generated (not (lookup "v1" "Secret" .Release.Namespace "")) }}
+{{- fail (printf "the chart cannot read the cluster, as with `helm template` and Argo CD, so each rendering would replace the keys; create the Secrets yourself, and name them in %s.existingSecret" (join ".existingSecret, " $generated)) }}
+{{- end }}
+{{- range $section := $generated }}
 {{- $metadata := include "dkron.metadata" (list $ (kebabcase $section)) }}
 {{- $stored := lookup "v1" "Secret" $.Release.Namespace (fromYaml $metadata).name }}
 ---
@@ -29,7 +36,6 @@ data:
   {{- else }}
   key: {{ randBytes 32 | b64enc }}
   {{- end }}
-{{- end }}
 {{- end }}
 {{- if include "dkron.usesJoinTokens" . }}
 {{- if $federationToken }}

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,7 +10,9 @@
 #include <string>
 #include <utility>
 
+#include "agent/temporary_data_dir.h"
 #include "domain/config/s3_location.h"
+#include "lib/base/checksum.h"
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
 #include "lib/base/try.h"
@@ -54,6 +57,19 @@ Result<Path> make_job_directory(const config::Config& config, const Path& settin
                              made.error().message, ::geteuid()));
 }
 
+// The names are predictable, and in a directory such as /tmp another user may have taken them.
+Result<Path> make_default_job_directory(const config::Config& config) {
+  const Path data = (absolute_path(config.data_dir) / "").lexically_normal().parent_path();
+  auto directory = make_job_directory(config, data.string() + "-jobs");
+  if (struct stat status{};
+      directory && ::lstat(directory->c_str(), &status) == 0 && status.st_uid == ::geteuid())
+    return directory;
+  const std::string name = fmt::format("dkron-jobs-{}-{}", ::geteuid(), checksum64(data.string()));
+  DK_ASSIGN(auto temporary, open_private_directory({Path("/var/tmp") / name, Path("/tmp") / name}));
+  DK_TRY(check_apart(config, temporary.path));
+  return temporary.path;
+}
+
 // A container or a chart can bring the setting without its user noticing.
 void log_job_directory(const Path& directory, const char* setting) {
   log::info(
@@ -83,16 +99,17 @@ Result<Path> open_job_directory(const config::Config& config) {
   }
   const Path mark = config.data_dir / kInitialJobDirMark;
   const bool is_marked = path_exists(mark);
-  if (config.initial_job_dir.empty() || (!is_marked && path_exists(config.data_dir / "runs")))
-    return Path();
-  auto directory = make_job_directory(config, config.initial_job_dir);
+  if (config.initial_job_dir.empty() && !config.has_default_job_dir) return Path();
+  if (!is_marked && path_exists(config.data_dir / "runs")) return Path();
+  if (!make_directories(config.data_dir)) return Path();  // Reported when it is locked.
+  auto directory = config.has_default_job_dir ? make_default_job_directory(config)
+                                              : make_job_directory(config, config.initial_job_dir);
   if (!directory) {
     log::warning("config: Cannot use initial-job-dir; jobs start in the node's working directory",
                  {{"error", directory.error()}});
     return Path();
   }
   if (!is_marked) {
-    DK_TRY(make_directories(config.data_dir));
     DK_TRY(write_file_durably(mark, ""));
     log_job_directory(*directory, "initial-job-dir");
   }

@@ -10,8 +10,8 @@ namespace dkron::agent {
 // Refuses a job-dir that overlaps the node's data or credentials. Changes nothing.
 Result<void> check_job_directory(const config::Config& config);
 
-// Creates and returns job-dir, or initial-job-dir if that applies to this node. Empty: jobs start
-// in the node's working directory. Must be called before the run journal is created.
+// Creates and returns job-dir, or, for a node that began with one, initial-job-dir or its default.
+// Empty: jobs start in the node's working directory. Must precede the creation of the run journal.
 Result<Path> open_job_directory(const config::Config& config);
 
 // For a node without a job directory, given its working directory and HOME.

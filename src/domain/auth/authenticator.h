@@ -39,6 +39,7 @@ class Authenticator {
   bool has_password() const { return !options_.username.empty(); }
   bool is_acl_enabled() const { return options_.acl_enabled; }
   bool is_required() const { return has_password() || is_acl_enabled(); }
+  void enable_acl() { options_.acl_enabled = true; }
 
   AccessTable& table() { return table_; }
   const AccessTable& table() const { return table_; }
@@ -83,7 +84,7 @@ class Authenticator {
   bool has_expired(const Principal& principal) const;
 
   const Clock& clock_;
-  const Options options_;
+  Options options_;
   AccessTable table_;
   LoginLimits password_failures_;
   LoginLimits token_failures_;

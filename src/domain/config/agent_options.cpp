@@ -30,8 +30,8 @@ constexpr std::array kOptions = {
     Option{"agent-run-retry-max-interval", Type::Duration, "10s",
            "Maximum backoff between dispatch retries"},
     Option{"allow-insecure-cluster", Type::Bool, "",
-           "Start with authentication on, although the RPC port has no TLS or gossip is\n"
-           "not encrypted. Anyone who can reach those ports can bypass authentication."},
+           "Start on the network without authentication, or with an RPC or gossip port\n"
+           "that bypasses it. Anyone who can reach the node can then run commands."},
     Option{"audit-enabled", Type::Bool, "true",
            "Record writes, manual runs, logins and denials in the audit log"},
     Option{"audit-file", Type::String, "",
@@ -39,7 +39,8 @@ constexpr std::array kOptions = {
     Option{"auto-tls", Type::Bool, "", "Not supported. The node refuses to start if this is set."},
     Option{"bind-addr", Type::String, "{{ GetPrivateIP }}:8946",
            "Address to listen on for gossip.\n"
-           "The RPC listener uses the same host. Accepts address templates."},
+           "The RPC listener uses the same host. Accepts address templates.\n"
+           "Without authentication, the default host is 127.0.0.1."},
     Option{"bootstrap-expect", Type::Int, "",
            "Number of servers to wait for before bootstrapping a new cluster.\n"
            "With 1, a server with an empty data directory bootstraps a single-server\n"
@@ -66,7 +67,7 @@ constexpr std::array kOptions = {
     Option{"config", Type::String, "", "Configuration file (.yaml, .yml, .toml, .json, .env)"},
     Option{"cors-allowed-origins", Type::Strings, "",
            "Origin of web pages that may call the API, such as https://app.example.com.\n"
-           "Use \"self\" to allow only the web UI, or \"*\" to allow all. Can be repeated."},
+           "The default, \"self\", allows only the web UI, and \"*\" allows all. Can be repeated."},
     Option{"credentials-dir", Type::String, "",
            "Writable directory for the certificates and keys that the cluster manages.\n"
            "With a join token, the default is credentials in data-dir."},
@@ -97,7 +98,7 @@ constexpr std::array kOptions = {
            "Generate one with dkron keygen."},
     Option{"executors-allow", Type::Strings, "",
            "Executors whose jobs this node runs, such as http, shell or the name of\n"
-           "a plugin, or none. By default, it runs all."},
+           "a plugin, or none, or all. The default is all, but http on a secured server."},
     Option{"fast", Type::Bool, "",
            "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"federation-mode", Type::String, "active",
@@ -106,10 +107,11 @@ constexpr std::array kOptions = {
            "URL to call every minute while the cluster is healthy and scheduling"},
     Option{"http-addr", Type::String, ":8080",
            "Address on which a server serves the HTTP API and the web UI.\n"
-           "Accepts address templates."},
+           "Accepts address templates. Without authentication, the default host is 127.0.0.1."},
     Option{"http-allowed-hosts", Type::Strings, "",
            "Host name by which clients may reach the API, against DNS rebinding.\n"
-           "IP addresses and localhost are always allowed. Can be repeated."},
+           "IP addresses and localhost are always allowed. Can be repeated.\n"
+           "Without authentication, the default is the node's own names."},
     Option{"http-cert-file", Type::String, "",
            "Certificate (PEM) for the API port, instead of the node's own"},
     Option{"http-key-file", Type::String, "", "Private key (PEM) for http-cert-file"},
@@ -118,7 +120,8 @@ constexpr std::array kOptions = {
            "without this setting ignores it. For images that also upgrade existing nodes."},
     Option{"job-dir", Type::String, "",
            "Working directory and HOME of shell jobs, outside data-dir and credentials-dir.\n"
-           "By default, jobs inherit those of the node."},
+           "A new data directory gets its own path with the suffix -jobs. With \"\", jobs\n"
+           "inherit those of the node."},
     Option{"join", Type::Strings, "",
            "Address of a node to join at startup, without retrying.\n"
            "Can be repeated. Ignored if retry-join is set."},
@@ -226,6 +229,9 @@ constexpr std::array kOptions = {
            "0 selects the default."},
     Option{"region", Type::String, "global",
            "Region of this node. Jobs run only on nodes in the active region."},
+    Option{"require-auth", Type::Bool, "",
+           "Refuse to start without authentication even on loopback, unless\n"
+           "allow-insecure-cluster is set. The packaged service and the image set this."},
     Option{"rescue-dir", Type::String, "",
            "Directory in which a server saves its state if data-dir is removed or unmounted.\n"
            "The default is /var/lib/dkron-rescue/server for the systemd service, and otherwise\n"
@@ -254,7 +260,10 @@ constexpr std::array kOptions = {
     Option{"shell-env-allow", Type::Strings, "",
            "Environment variables that shell jobs inherit.\n"
            "Accepts names, and patterns with * and ?. By default, jobs inherit all except\n"
-           "DKRON_* and PLUGIN_*."},
+           "DKRON_*, PLUGIN_* and the node's own credentials."},
+    Option{"shell-env-pass", Type::Strings, "",
+           "Environment variables that shell jobs inherit in addition, such as the node's\n"
+           "AWS keys. Accepts names, and patterns with * and ?."},
     Option{"shell-words", Type::String, "4.1",
            "How to parse \\n and \\t in commands that run without a shell.\n"
            "4.1 reads them as a newline and a tab, and 4.0 as the letters n and t."},

@@ -4,6 +4,7 @@
 
 #include "domain/config/address.h"
 #include "domain/config/file.h"
+#include "domain/config/keys.h"
 #include "domain/config/merge.h"
 #include "domain/config/mistakes.h"
 #include "domain/config/readings.h"
@@ -19,6 +20,8 @@
 
 namespace dkron::config {
 namespace {
+
+constexpr const char* kServiceFile = "/etc/dkron/dkron.yml";
 
 const Option* find_option(std::string_view name) {
   for (const Option& option : agent_options()) {
@@ -282,7 +285,21 @@ Result<void> read_shell(const Settings& settings, Shell* shell) {
   if (words != "4.0" && words != "4.1") return undecodable("shell-words", "must be 4.0 or 4.1");
   shell->words_of_4_0 = words == "4.0";
   shell->env_allow = read_list(settings, "shell-env-allow");
+  shell->env_pass = read_list(settings, "shell-env-pass");
   return {};
+}
+
+void note_defaults(const Sources& sources, const FileValues& file, Config* config) {
+  const auto has_value = [&](std::string_view name) {
+    const auto given = find_setting(sources, file, *find_option(name));
+    return given && *given && !(*given)->empty() && !(*given)->back().empty();
+  };
+  config->has_default_bind_addr = !has_value("bind-addr");
+  config->has_default_http_addr = !has_value("http-addr");
+  config->has_default_executors = !has_value("executors-allow");
+  // An empty value asks for no job directory.
+  config->has_default_job_dir =
+      !is_mentioned(sources, file, "job-dir") && !is_mentioned(sources, file, "initial-job-dir");
 }
 
 // What was set and has no effect. Nobody is kept from starting by it: each asks for less than there
@@ -336,7 +353,7 @@ std::optional<Path> choose_file(const Sources& sources) {
 
 // `loaded` has the file and the warnings about its text.
 Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loaded loaded) {
-  warn_of_unknown_keys(file, &loaded.warnings);
+  check_keys(sources, file, &loaded);
   auto settings = merge(sources, file, agent_options());
   if (!settings) return fail(settings.error());
   for (auto* const warnings : {&idle_settings, &old_names}) {
@@ -409,6 +426,9 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   auto security = read_security(sources, file, *settings);
   if (!security) return fail(security.error());
   config.security = std::move(*security);
+  // The unit names this file, so a check of it must come to the same result as the service.
+  config.security.is_service = flag("require-auth") || given_file(sources) == Path(kServiceFile);
+  note_defaults(sources, file, &config);
   if (auto read = read_credentials(*settings, &config); !read) return fail(read.error());
   auto login = read_login(*settings, config.security.acl_enabled);
   if (!login) return fail(login.error());

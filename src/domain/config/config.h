@@ -19,6 +19,7 @@
 #include "domain/config/option.h"
 #include "domain/config/processor_files.h"
 #include "domain/config/security_settings.h"
+#include "domain/config/setting_change.h"
 #include "lib/base/error.h"
 #include "lib/base/file.h"
 #include "lib/base/log.h"
@@ -109,6 +110,7 @@ struct Notifications {
 struct Shell {
   bool words_of_4_0 = false;
   std::vector<std::string> env_allow;
+  std::vector<std::string> env_pass;
 };
 
 // How often the leader tries to reach the node of a run that it cannot have begun yet.
@@ -131,6 +133,13 @@ struct Statsd {
   std::vector<std::string> dog_tags;
 };
 
+// What the data directory says about the node. load() leaves it empty; see safe_defaults.h.
+struct StoredNode {
+  bool has_data = false;
+  bool runs_only_http = false;    // The server was new when it got that default.
+  std::string network_address{};  // One that the data names, and that is not on loopback.
+};
+
 struct Config {
   bool server = false;
   bool is_witness = false;  // A server that votes, but has no keys, runs no jobs and does not lead.
@@ -143,6 +152,12 @@ struct Config {
   Path job_dir;          // Empty: none.
   Path initial_job_dir;  // Empty: none.
   Path rescue_dir;       // Empty: the default.
+  StoredNode stored;
+  // Nobody has set these, so their values depend on the data directory.
+  bool has_default_job_dir = false;
+  bool has_default_bind_addr = false;
+  bool has_default_http_addr = false;
+  bool has_default_executors = false;
   std::string datacenter;
   std::string region;
   bool is_passive = false;  // The server never bootstraps, and may join another region's cluster.
@@ -214,6 +229,7 @@ struct Loaded {
   bool has_explicit_name = false;     // Otherwise node-name is the host name.
   bool has_explicit_data_dir = false;
   std::vector<std::string> warnings;  // Unknown keys, a log level that is none.
+  std::vector<SettingChange> key_changes;  // Among them the misspelled keys, which stop a start.
   // Every option as it was given or by default, to find what a reload changes. Holds secrets.
   std::map<std::string, std::string> values;
 };

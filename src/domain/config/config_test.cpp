@@ -118,14 +118,44 @@ TEST_F(ConfigTest, a_named_file_that_is_missing_or_broken_is_an_error) {
   EXPECT_NE(error_of({"--config", "."}), "");
 }
 
-TEST_F(ConfigTest, warns_of_unknown_keys) {
-  write("c.yml", "servr: true\nlog-level: loud\n");
-  const auto loaded = load_with({"--config", "c.yml"});
-  ASSERT_TRUE(loaded);
-  EXPECT_EQ(loaded->config.log_level, log::Level::Info);
-  ASSERT_EQ(loaded->warnings.size(), 1U);
-  EXPECT_EQ(loaded->warnings[0], "unknown configuration key 'servr' (" + loaded->file->string() +
-                                     ": line 1, column 1); did you mean \"server\"?");
+TEST_F(ConfigTest, warns_of_unrelated_keys) {
+  const Loaded loaded = load_file("c.yml", "kubernetes: true\nlog-level: loud\n");
+  EXPECT_EQ(loaded.config.log_level, log::Level::Info);
+  EXPECT_THAT(loaded.warnings, ElementsAre("unknown configuration key 'kubernetes' (" +
+                                           loaded.file->string() + ": line 1, column 1)"));
+  for (const std::string key :
+       {"backend", "keyspace", "interface", "version", "service", "api-addr", "rpc-addr", "token",
+        "log-file", "api-enabled", "ca-file", "user", "id", "reconcile-interval"})
+    EXPECT_TRUE(load_file("c.yml", key + ": x\n").key_changes.empty()) << key;
+}
+
+TEST_F(ConfigTest, a_near_miss_of_a_setting_prevents_the_start) {
+  for (const auto& [line, setting] : {std::pair("acl_enabled: true", "acl-enabled"),
+                                      {"aclEnabled: true", "acl-enabled"},
+                                      {"acl: {enable: true}", "acl-enabled"},
+                                      {"servr: true", "server"},
+                                      {"encrpyt: x", "encrypt"},
+                                      {"executor-alow: http", "executors-allow"}}) {
+    const Loaded loaded = load_file("c.yml", line);
+    ASSERT_EQ(loaded.key_changes.size(), 1U) << line;
+    EXPECT_TRUE(loaded.key_changes[0].prevents_start);
+    EXPECT_THAT(loaded.key_changes[0].step, HasSubstr(setting));
+  }
+}
+
+TEST_F(ConfigTest, so_does_a_near_miss_of_a_variable) {
+  for (const char* name : {"ACL_ENABLED", "TAGS", "TAR", "TOKEN", "API_ADDR", "RPC_ADDR", "JOB_NAME",
+                           "CONTEXT", "SERVER_PORT", "RELOAD_RESULT_FILE"})
+    sources_.environment[std::string("DKRON_") + name] = name == std::string("TAGS") ? "{}" : "1";
+  EXPECT_TRUE(load_with({})->key_changes.empty());
+  sources_.environment = {{"DKRON_ACL_ENABLE", "true"}};
+  const auto loaded = load_with({});
+  ASSERT_EQ(loaded->key_changes.size(), 1U);
+  EXPECT_THAT(loaded->key_changes[0].step, HasSubstr("DKRON_ACL_ENABLED"));
+}
+
+TEST_F(ConfigTest, a_key_with_a_dot_works_as_in_dkron_4) {
+  EXPECT_TRUE(load_file("c.yml", "acl.enabled: true\n").config.security.acl_enabled);
 }
 
 TEST_F(ConfigTest, tags_come_from_flags_else_the_environment_else_the_file) {

@@ -16,15 +16,6 @@ bool is_headers(const Option& option) {
   return option.name.ends_with("-headers");
 }
 
-std::string variable_name(std::string_view option) {
-  std::string name = "DKRON_";
-  for (const char c : option) {
-    const bool is_lower = c >= 'a' && c <= 'z';
-    name += c == '-' || c == '.' ? '_' : is_lower ? static_cast<char>(c - 32) : c;
-  }
-  return name;
-}
-
 // Quotes that a template or a file of variables left around a value.
 std::string_view without_quotes(std::string_view text) {
   const bool is_quoted = text.size() >= 2 && (text.front() == '"' || text.front() == '\'') &&
@@ -116,12 +107,12 @@ Result<std::optional<List>> read_file_value(const Option& option, const FileValu
                "single quotes");
 }
 
-// A name with a dot is a member of a mapping.
+// A name with a dot is a field of a mapping, or, as in Dkron 4, a key with that dot.
 std::optional<FileValue> find_file_value(const FileValues& file, std::string_view name) {
+  if (const auto whole = file.find(std::string(name)); whole != file.end()) return whole->second;
   const std::size_t dot = name.find('.');
   const auto value = file.find(std::string(name.substr(0, dot)));
   if (value == file.end()) return std::nullopt;
-  if (dot == name.npos) return value->second;
   const auto member = value->second.map.find(std::string(name.substr(dot + 1)));
   if (member == value->second.map.end()) return std::nullopt;
   FileValue found;
@@ -162,10 +153,24 @@ std::string why_bad(Type type, const Error& error) {
   return std::string(message.substr(0, message.find(" \""))) + value_hint(type);
 }
 
+std::string variable_name(std::string_view option) {
+  std::string name = "DKRON_";
+  for (const char c : option) {
+    const bool is_lower = c >= 'a' && c <= 'z';
+    name += c == '-' || c == '.' ? '_' : is_lower ? static_cast<char>(c - 32) : c;
+  }
+  return name;
+}
+
 const std::string* find_variable(const Sources& sources, std::string_view name) {
   const auto variable = sources.environment.find(variable_name(name));
   const bool is_set = variable != sources.environment.end() && !variable->second.empty();
   return is_set ? &variable->second : nullptr;
+}
+
+bool is_mentioned(const Sources& sources, const FileValues& file, std::string_view name) {
+  return sources.flags.has(name) || sources.environment.contains(variable_name(name)) ||
+         find_file_value(file, name).has_value();
 }
 
 Result<std::optional<List>> find_setting(const Sources& sources, const FileValues& file,

@@ -19,8 +19,14 @@ namespace dkron::config {
 // Every option by name; a list keeps its items apart, all others have one.
 using Settings = std::map<std::string_view, List>;
 
+// DKRON_NODE_NAME for node-name.
+std::string variable_name(std::string_view option);
+
 // `name` of an option, or "tags": the variable that sets it, null when it is unset or empty.
 const std::string* find_variable(const Sources& sources, std::string_view name);
+
+// Whether a flag, a variable or a key has this name, even with an empty value.
+bool is_mentioned(const Sources& sources, const FileValues& file, std::string_view name);
 
 // Nullopt: nobody set it. The error is only `'rpc-port' cannot parse ...`.
 Result<std::optional<List>> find_setting(const Sources& sources, const FileValues& file,

@@ -7,38 +7,10 @@
 #include "domain/config/interfaces.h"
 #include "domain/config/sections/read_alerts.h"
 #include "lib/base/text/ascii.h"
-#include "lib/base/text/edit_distance.h"
 #include "lib/base/text/go_text.h"
-#include "lib/base/text/saved_text.h"
 
 namespace dkron::config {
 namespace {
-
-constexpr std::size_t kUnknownKeysReported = 100;
-constexpr std::size_t kReportedKeyBytes = 100;
-
-bool is_setting(std::string_view name) {
-  return name == "tags" || std::ranges::contains(agent_options(), name, &Option::name);
-}
-
-bool is_group_of_settings(const std::string& key) {
-  return std::ranges::any_of(agent_options(), [prefix = key + "."](const Option& option) {
-    return option.name.starts_with(prefix);
-  });
-}
-
-std::string unknown_key_warning(std::string key, const std::string& place) {
-  key = escape_control_characters(key.substr(0, kReportedKeyBytes));
-  std::string warning = fmt::format("unknown configuration key '{}' ({})", key, place);
-  if (is_setting(key)) return warning + "; write the part after the dot as a nested key";
-  std::ranges::replace(key, '_', '-');
-  std::string_view closest = "tags";
-  for (const Option& option : agent_options()) {
-    if (edit_distance(key, option.name) < edit_distance(key, closest)) closest = option.name;
-  }
-  if (edit_distance(key, closest) > (key.size() <= 4 ? 1U : 2U)) return warning;
-  return warning + "; did you mean " + go::quote(closest) + "?";
-}
 
 void check_endpoint(std::string_view name, const std::string& url,
                     std::vector<std::string>* warnings) {
@@ -93,27 +65,6 @@ void check_mail(const Notifications& mail, std::vector<std::string>* warnings) {
 }
 
 }  // namespace
-
-void warn_of_unknown_keys(const FileValues& file, std::vector<std::string>* warnings) {
-  std::size_t count = 0;
-  const auto warn = [&](const std::string& key, const FileValue& value) {
-    if (++count <= kUnknownKeysReported) warnings->push_back(unknown_key_warning(key, value.place));
-  };
-  for (const auto& [key, value] : file) {
-    // By convention, an x- key only holds YAML anchors.
-    if (key.starts_with("x-") || (is_setting(key) && key.find('.') == key.npos)) continue;
-    if (value.map.empty() || !is_group_of_settings(key)) {
-      warn(key, value);
-      continue;
-    }
-    for (const auto& entry : value.map) {
-      const std::string name = key + "." + entry.first;
-      if (!is_setting(name)) warn(name, value);
-    }
-  }
-  if (count > kUnknownKeysReported)
-    warnings->push_back(fmt::format("{} more keys are unknown", count - kUnknownKeysReported));
-}
 
 void warn_of_missing_unit(std::string_view name, const std::string& text,
                           std::vector<std::string>* warnings) {

@@ -13,8 +13,6 @@
 
 namespace dkron::config {
 
-void warn_of_unknown_keys(const FileValues& file, std::vector<std::string>* warnings);
-
 // For a duration that read_duration() takes, in a setting or in a command's flag.
 void warn_of_missing_unit(std::string_view name, const std::string& text,
                           std::vector<std::string>* warnings);

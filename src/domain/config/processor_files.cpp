@@ -37,9 +37,15 @@ std::optional<Path> find_processor_file(const std::vector<Path>& directories,
 }
 
 // Only a whole value of the form ${NAME} is a reference.
+std::optional<std::string> referenced_variable(const std::string& value) {
+  if (!value.starts_with("${") || !value.ends_with('}')) return std::nullopt;
+  return value.substr(2, value.size() - 3);
+}
+
 Result<std::string> with_variable(const std::string& value) {
-  if (!value.starts_with("${") || !value.ends_with('}')) return value;
-  const char* variable = std::getenv(value.substr(2, value.size() - 3).c_str());
+  const auto name = referenced_variable(value);
+  if (!name) return value;
+  const char* variable = std::getenv(name->c_str());
   if (variable == nullptr) return invalid("names an environment variable that is not set");
   return std::string(variable);
 }
@@ -93,6 +99,9 @@ ProcessorFile read_processor_file(const EntryKeys& keys, const Path& path,
   bool has_credential = false;
   for (const auto& [name, value] : read->values) {
     has_credential = has_credential || has_written_credential(value);
+    for (const auto& [key, text] : value.map) {
+      if (auto variable = referenced_variable(text)) file.variables.push_back(std::move(*variable));
+    }
     if (auto entry = read_processor_entry(keys, value, warnings)) {
       file.entries[name] = std::move(*entry);
     } else {

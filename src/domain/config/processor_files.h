@@ -15,6 +15,7 @@ using ProcessorEntry = std::map<std::string, std::string>;  // Keys are in lower
 
 struct ProcessorFile {
   std::map<std::string, ProcessorEntry> entries{};  // Names are in lower case.
+  std::vector<std::string> variables{};             // Those that its values refer to.
   std::string fault{};                              // Why the file cannot be used.
 };
 using ProcessorFiles = std::map<std::string, ProcessorFile>;  // By processor.

@@ -55,6 +55,7 @@ constexpr auto kPublicTextSettings = std::to_array<std::string_view>({"advertise
                                                                       "retry-interval",
                                                                       "serf-reconnect-timeout",
                                                                       "shell-env-allow",
+                                                                      "shell-env-pass",
                                                                       "shell-words",
                                                                       "snapshot-dir",
                                                                       "tag",

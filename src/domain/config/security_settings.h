@@ -12,7 +12,9 @@ struct Security {
   std::string username;  // Empty: no basic authentication.
   std::string password;
   bool acl_enabled = false;
-  bool allows_insecure_cluster = false;  // Authentication without TLS or gossip encryption.
+  bool is_acl_turned_off = false;        // Explicitly, not by default.
+  bool allows_insecure_cluster = false;  // No authentication, or one that can be bypassed.
+  bool is_service = false;               // It needs authentication even on loopback.
   // In lower case, as browsers send them. Either list may contain "*". Empty: not set.
   std::vector<std::string> allowed_origins;  // "self" matches no other origin.
   std::vector<std::string> allowed_hosts;    // Without ports.

@@ -26,6 +26,10 @@ struct ShellOptions {
   // A run fails whose process has not been started after this time, or after its `timeout`.
   Duration start_limit = seconds(60);
   std::string job_directory{};  // The agent option job-dir, as an absolute path.
+  // Patterns as in `env_allow`: the node's own credentials, which jobs see only if another list
+  // names them, and the option shell-env-pass, whose variables jobs always see.
+  std::vector<std::string> env_own{};
+  std::vector<std::string> env_pass{};
 };
 
 // A canceled run is given this long between TERM and KILL when its job names no `kill_grace`.

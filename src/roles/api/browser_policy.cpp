@@ -34,27 +34,12 @@ bool is_ip_literal(const std::string& name) {
   return name.starts_with('[') || inet_pton(AF_INET, name.c_str(), &address) == 1;
 }
 
-bool is_local_name(const std::string& name) {
-  return name == "localhost" || name.ends_with(".localhost") || name == "[::1]" ||
-         (name.starts_with("127.") && is_ip_literal(name));
-}
-
 // DNS rebinding needs a name whose records the attacker controls.
 bool is_allowed_host(const std::vector<std::string>& allowed, const std::string& name) {
   if (allowed.empty() || name.empty() || name == "localhost" || is_ip_literal(name)) return true;
   return std::ranges::any_of(allowed, [&name](std::string_view entry) {
     return entry == name || (entry.starts_with('*') && name.ends_with(entry.substr(1)));
   });
-}
-
-// Browsers send Sec-Fetch-Site only to HTTPS and to local addresses. Under any other name, such as
-// 0.0.0.0, a server on loopback sees only the Origin.
-bool threatens_loopback(const net::Request& request, const std::string& origin) {
-  const std::string page_host = host_name_of(authority_of(origin));
-  if (is_local_name(page_host)) return false;
-  const std::string host = host_name_of(lower_header(request, "Host"));
-  return lower_header(request, "Sec-Fetch-Site") == "cross-site" ||
-         (!is_local_name(host) && host != page_host);
 }
 
 }  // namespace
@@ -86,9 +71,6 @@ Result<void> BrowserPolicy::check(const net::Request& request, bool is_page) con
   if (std::ranges::any_of(allowed_origins, [&origin](const std::string& entry) {
         return entry == "*" || (entry == origin && entry != "self");
       }))
-    return {};
-  if (!requires_authentication && allowed_origins.empty() &&
-      !(is_bound_to_loopback && threatens_loopback(request, origin)))
     return {};
   if (origin.empty())
     return fail(ErrorCode::Forbidden, "requests from other sites are not allowed");

@@ -14,11 +14,9 @@
 namespace dkron::api {
 
 struct BrowserPolicy {
-  // As in config::Security.
+  // As in config::Security. An empty list allows no other origin, but every host.
   std::vector<std::string> allowed_origins{};
   std::vector<std::string> allowed_hosts{};
-  bool requires_authentication = false;
-  bool is_bound_to_loopback = false;
 
   // Forbidden, with the setting that would allow the request. Links from other sites may lead to a
   // route that `is_page`.

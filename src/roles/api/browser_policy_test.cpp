@@ -15,25 +15,11 @@ bool passes(const BrowserPolicy& policy, const char* host, const char* origin, c
   return policy.check(request, is_navigation_to_page).has_value();
 }
 
-TEST(BrowserPolicy, an_open_server_on_the_network_accepts_every_origin) {
-  EXPECT_TRUE(passes({}, "dkron:8080", "https://other.example", "cross-site"));
-}
-
-TEST(BrowserPolicy, a_server_on_loopback_accepts_only_local_pages) {
-  const BrowserPolicy policy{.is_bound_to_loopback = true};
-  for (const char* origin : {"https://other.example", "null", "", "http://localhost.other.example",
-                             "http://127.0.0.1.other.example"})
-    EXPECT_FALSE(passes(policy, "127.0.0.1:8080", origin, "cross-site")) << origin;
-  EXPECT_FALSE(passes(policy, "0.0.0.0:8080", "http://other.example", ""));
-  for (const char* origin : {"http://localhost:3000", "http://127.0.0.2", "http://[::1]:3000"})
-    EXPECT_TRUE(passes(policy, "127.0.0.1:8080", origin, "cross-site")) << origin;
-  EXPECT_TRUE(passes(policy, "127.0.0.1:8080", "http://set-by-a-script.example", ""));
-  EXPECT_TRUE(passes(policy, "127.0.0.1:8080", "", "cross-site", true));
-}
-
-TEST(BrowserPolicy, authentication_or_a_list_refuses_all_other_origins) {
-  for (const BrowserPolicy& policy :
-       {BrowserPolicy{.requires_authentication = true}, BrowserPolicy{{"self"}}}) {
+TEST(BrowserPolicy, other_origins_are_refused_unless_they_are_listed) {
+  for (const BrowserPolicy& policy : {BrowserPolicy{}, BrowserPolicy{{"self"}}}) {
+    for (const char* origin : {"https://other.example", "null", ""})
+      EXPECT_FALSE(passes(policy, "127.0.0.1:8080", origin, "cross-site")) << origin;
+    EXPECT_TRUE(passes(policy, "127.0.0.1:8080", "", "cross-site", true));
     EXPECT_FALSE(passes(policy, "localhost:8080", "http://localhost:3000", "same-site"));
     EXPECT_FALSE(passes(policy, "dkron:8080", "http://dkron:8081", ""));
     EXPECT_FALSE(passes(policy, "dkron:8080", "self", ""));
@@ -41,7 +27,8 @@ TEST(BrowserPolicy, authentication_or_a_list_refuses_all_other_origins) {
     EXPECT_TRUE(passes(policy, "rewritten-by-a-proxy", "https://dkron.example", "same-origin"));
     EXPECT_TRUE(passes(policy, "dkron:8080", "", ""));
   }
-  EXPECT_TRUE(passes({{"https://app.example"}, {}, true}, "dkron", "https://app.example", ""));
+  EXPECT_TRUE(passes({{"https://app.example"}}, "dkron", "https://app.example", ""));
+  EXPECT_TRUE(passes({{"*"}}, "dkron:8080", "https://other.example", "cross-site"));
 }
 
 TEST(BrowserPolicy, a_list_of_hosts_stops_dns_rebinding) {

@@ -84,12 +84,6 @@ class Passwords(AccessTest):
         statuses = [get("/v1/jobs", b"root:%d" % i).status for i in range(40)]
         self.assertEqual((statuses[0], statuses[-1]), (401, 429))
 
-    def test_a_server_that_is_open_to_the_network_says_so(self):
-        server = self.cluster(servers=1)["server1"]
-        settings = ["agent", "--server", "--check-config", f"--bind-addr={server.ip}", f"--advertise-addr={server.ip}"]
-        self.assertIn("open to the network", run_dkron(*settings).stdout)
-        self.assertNotIn("open to the network", run_dkron(*settings, "--http-addr=127.0.0.1:8080").stdout)
-
 
 class Tokens(AccessTest):
     def test_bootstrap_works_once_and_again_after_a_reset(self):

@@ -197,11 +197,6 @@ class Agents(ClusterTest):
 
 
 class TurningItOn(ClusterTest):
-    def test_an_agent_whose_rpc_port_is_open_says_so(self):
-        settings = ["agent", "--check-config", "--retry-join=127.0.0.1", "--advertise-addr=127.0.0.1:8946"]
-        self.assertIn("accepts runs from anyone", run_dkron(*settings, "--bind-addr=0.0.0.0:8946").stdout)
-        self.assertNotIn("accepts runs", run_dkron(*settings, "--bind-addr=127.0.0.1:8946").stdout)
-
     def test_a_node_refuses_to_start_while_its_other_ports_are_open(self):
         settings = ["agent", "--server", "--check-config", "--acl-enabled", "--bind-addr=0.0.0.0:8946",
                     "--advertise-addr=127.0.0.1:8946"]

@@ -63,6 +63,20 @@ class JobDirectory(ServerTest):
             self.assertEqual(output_of(server.start(), "where", "pwd"), [str(directory)])
         self.assertIn("Set job-dir", eventually(lambda: findings(old).get("job_dir_unsafe"), "advice")["next_step"])
 
+    def test_a_new_data_directory_gets_a_job_directory_by_default(self):
+        old, new, declined, taken = (self.server(environment={"DKRON_INITIAL_JOB_DIR": None}) for _ in range(4))
+        declined.arguments = ["--job-dir="]
+        (old.directory / "data/runs").mkdir(parents=True)
+        for server, directory in ((old, ""), (new, "data-jobs"), (declined, "")):
+            server.start().stop()
+            self.assertEqual(output_of(server.start(), "where", "pwd"), [str(server.directory / directory)])
+        self.assertNotIn("job_dir_unsafe", findings(new))
+        (taken.directory / "data-jobs").touch()
+        where, home = output_of(taken.start(), "where", "pwd; echo ~")
+        self.assertRegex(where, "/tmp/dkron-jobs-")
+        os.rmdir(where)
+        self.assertEqual(home, where)
+
     @needs_root
     def test_another_user_starts_at_home_if_the_default_is_unreadable(self):
         home = os.path.realpath(pwd.getpwnam("daemon").pw_dir)

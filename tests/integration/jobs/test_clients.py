@@ -14,7 +14,7 @@ HELLO = '{"name":"hello","schedule":"@manually","executor":"shell","executor_con
 
 class Scripts(ServerTest):
     def setUp(self):
-        self.one = self.server().start()
+        self.one = self.server(arguments=["--cors-allowed-origins=http://admin.example"]).start()
 
     def curl(self, *arguments, path, stdin=None):
         result = subprocess.run(["curl", "-sS", "--noproxy", "*", *arguments, self.one.address + path], input=stdin,

@@ -6,7 +6,7 @@ from secured import checked_dkron
 
 class AdministeredServer(Server):
     def __init__(self, *arguments):
-        super().__init__(arguments=["--acl-enabled", *arguments])
+        super().__init__(arguments=["--acl-enabled", *arguments], environment={"DKRON_EXECUTORS_ALLOW": "all"})
         key_file = self.directory / "secrets.key"
         key_file.write_text(checked_dkron("keygen"))
         key_file.chmod(0o600)

@@ -62,6 +62,8 @@ def find(value, pointer):
 class Stage:
     def __init__(self, kind, flags):
         self.cluster = None
+        # Dkron 4 accepts every origin and host name, which by default would let any web page run commands.
+        flags = ["--cors-allowed-origins=*", "--allow-insecure-cluster", *flags]
         if kind == "three":
             self.cluster = Cluster(servers=3, arguments=["--profile=lan", *flags])
             self.nodes = self.cluster.start().servers

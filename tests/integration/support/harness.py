@@ -148,7 +148,10 @@ def http(method, url, body=None, headers=None, timeout=DEADLINE_S):
 
 
 class Server:
-    """One `dkron agent --server`. `directory` lives on over restarts of the process."""
+    """One `dkron agent --server`. `directory` lives on over restarts of the process.
+
+    In `environment`, None removes a variable that the harness would set.
+    """
 
     launched = []  # All that were not closed since.
 
@@ -181,7 +184,12 @@ class Server:
         # Never the machine's own container engine or Kubernetes cluster.
         environment.update(DOCKER_HOST=f"unix://{self.directory}/none", KUBECONFIG=f"{self.directory}/none")
         environment["DKRON_RESCUE_DIR"] = str(self.directory / "rescue")
+        # Tests exchange files with their jobs in `directory`.
+        environment["DKRON_INITIAL_JOB_DIR"] = ""
+        if not self.ip.startswith("127."):  # It is in a network namespace of the test.
+            environment["DKRON_ALLOW_INSECURE_CLUSTER"] = "true"
         environment.update(self.environment)
+        environment = {name: value for name, value in environment.items() if value is not None}
         self.process = subprocess.Popen(self.command(), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
                                         cwd=self.directory, env=environment, start_new_session=True)
         self.reader = threading.Thread(target=self._read_log, args=(self.process,), daemon=True)

@@ -66,6 +66,7 @@ class Secured:
             certificate, private_key = self.certificate(node)
             node.arguments += [f"--cert-file={certificate}", f"--key-file={private_key}",
                                f"--trusted-ca-file={self.authority}", f"--encrypt={key}", "--acl-enabled"]
+            node.environment["DKRON_EXECUTORS_ALLOW"] = "all" if node.is_server else ""
         self.anonymous = Client(self.authority)
         self.admin = None
 

@@ -20,8 +20,11 @@ Result<std::optional<std::vector<std::string>>> read_allowed_executors(const Sou
   }
   if (names.empty()) {
     return invalid(
-        "config: executors-allow is empty. Use \"none\" to run no jobs on this node, or remove the "
-        "setting to run all");
+        "config: executors-allow is empty. Use \"none\" to run no jobs on this node, or \"all\"");
+  }
+  if (names.contains("all")) {
+    if (names.size() == 1) return std::nullopt;
+    return invalid("config: executors-allow cannot have \"all\" together with another value");
   }
   if (names.erase("none") > 0 && !names.empty())
     return invalid("config: executors-allow cannot have \"none\" together with an executor");

@@ -79,6 +79,13 @@ Result<Security> read_security(const Sources& sources, const FileValues& file,
   security.password = settings.at("password").back();
   if (auto checked = check_basic_credentials(security); !checked) return fail(checked.error());
   security.acl_enabled = read_acl_enabled(sources, file, settings);
+  const auto is_given = [&](std::string_view name) {
+    const auto given =
+        find_setting(sources, file, *std::ranges::find(agent_options(), name, &Option::name));
+    return given && *given && !(*given)->back().empty();
+  };
+  security.is_acl_turned_off =
+      !security.acl_enabled && (is_given("acl-enabled") || is_given("acl.enabled"));
   security.allows_insecure_cluster = read_bool(settings.at("allow-insecure-cluster").back());
   auto origins = read_allow_list(settings, "cors-allowed-origins", read_allowed_origin);
   if (!origins) return fail(origins.error());

@@ -314,7 +314,7 @@ std::vector<std::string> without_user_variables(std::vector<std::string> entries
 }
 
 std::vector<std::string> base_environment(const ShellOptions& options) {
-  std::vector<std::string> entries = inherited_environment(environ, options.env_allow);
+  std::vector<std::string> entries = inherited_environment(environ, options);
   if (options.job_directory.empty()) return entries;
   std::erase_if(entries, [](const std::string& entry) {
     return entry.starts_with("HOME=") || entry.starts_with("PWD=") || entry.starts_with("OLDPWD=");

@@ -153,16 +153,18 @@ Result<ShellPlan> plan_begun(const Config& config) {
 }
 
 std::vector<std::string> inherited_environment(const char* const* environment,
-                                               const std::vector<std::string>& allow) {
+                                               const ShellOptions& options) {
   std::vector<std::string> inherited;
   for (; *environment != nullptr; ++environment) {
     const std::string_view entry = *environment;
     const std::string name(entry.substr(0, entry.find('=')));
-    const bool passes = allow.empty()
-                            ? !is_hidden(name)
-                            : std::any_of(allow.begin(), allow.end(), [&](const auto& pattern) {
-                                return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
-                              });
+    const auto is_in = [&name](const std::vector<std::string>& patterns) {
+      return std::ranges::any_of(patterns, [&name](const std::string& pattern) {
+        return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+      });
+    };
+    const bool passes = is_in(options.env_pass) || is_in(options.env_allow) ||
+                        (options.env_allow.empty() && !is_hidden(name) && !is_in(options.env_own));
     if (passes) inherited.emplace_back(entry);
   }
   return inherited;

@@ -49,6 +49,6 @@ Result<ShellPlan> plan_begun(const Config& config);
 
 // The part of this program's environment that jobs see.
 std::vector<std::string> inherited_environment(const char* const* environment,
-                                               const std::vector<std::string>& allow);
+                                               const ShellOptions& options);
 
 }  // namespace dkron::executor

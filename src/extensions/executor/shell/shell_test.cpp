@@ -180,10 +180,21 @@ TEST_F(ShellTest, gives_the_job_its_variables_and_hides_those_of_the_agent) {
 TEST_F(ShellTest, passes_only_the_allowed_variables) {
   const char* environment[] = {"PATH=/bin", "LC_ALL=C",  "LC_TIME=C",
                                "OTHER=1",   "DKRON_X=1", nullptr};
-  EXPECT_EQ(inherited_environment(environment, {"PATH", "LC_*"}),
+  EXPECT_EQ(inherited_environment(environment, {.env_allow = {"PATH", "LC_*"}}),
             (std::vector<std::string>{"PATH=/bin", "LC_ALL=C", "LC_TIME=C"}));
   EXPECT_EQ(inherited_environment(environment, {}),
             (std::vector<std::string>{"PATH=/bin", "LC_ALL=C", "LC_TIME=C", "OTHER=1"}));
+}
+
+TEST_F(ShellTest, passes_the_credentials_of_the_node_only_if_a_setting_names_them) {
+  using Entries = std::vector<std::string>;
+  const char* environment[] = {"PATH=/bin", "KEY_A=a", "KEY_B=b", nullptr};
+  ShellOptions options{.env_allow = {}, .env_own = {"KEY_*"}};
+  EXPECT_EQ(inherited_environment(environment, options), Entries{"PATH=/bin"});
+  options.env_pass = {"KEY_A"};
+  EXPECT_EQ(inherited_environment(environment, options), (Entries{"PATH=/bin", "KEY_A=a"}));
+  options.env_allow = {"KEY_B"};
+  EXPECT_EQ(inherited_environment(environment, options), (Entries{"KEY_A=a", "KEY_B=b"}));
 }
 
 TEST_F(ShellTest, takes_env_as_a_json_object_too) {

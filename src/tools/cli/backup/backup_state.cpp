@@ -116,12 +116,14 @@ Result<BackupState> fetch_restored_state(const std::string& location, const Flag
   return state;
 }
 
-void warn_about_restrictions(const archive::Meta& meta) {
+bool starts_paused(const Flags& flags) {
+  return !flags.has("paused") || flags.is_on("paused");
+}
+
+void report_restrictions(const archive::Meta& meta) {
   if (meta.restrictions.empty()) return;
-  print_line("warning: when the snapshot was taken, " +
-             escape_control_characters(meta.restrictions) +
-             ". A new cluster has no pause and no drain. To set them again before anything runs, "
-             "restore with --paused");
+  print_line("when the snapshot was taken, " + escape_control_characters(meta.restrictions) +
+             ". Set again what you still need before you resume the new cluster");
 }
 
 }  // namespace dkron::cli

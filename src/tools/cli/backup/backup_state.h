@@ -34,7 +34,10 @@ Result<BackupState> fetch_backup_state(archive::Repository& repository, const st
 // prints what it has chosen, and `source` differs from `location`.
 Result<BackupState> fetch_restored_state(const std::string& location, const Flags& flags);
 
-// Warns that a new cluster will not have the snapshot's pauses and drains.
-void warn_about_restrictions(const archive::Meta& meta);
+// A cluster that is restored as a new one starts paused, unless --paused=false is given.
+bool starts_paused(const Flags& flags);
+
+// Names the snapshot's pauses and drains, which a new cluster does not have.
+void report_restrictions(const archive::Meta& meta);
 
 }  // namespace dkron::cli

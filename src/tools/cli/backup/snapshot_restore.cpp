@@ -54,9 +54,8 @@ constexpr std::array kRestoreOptions{
            "Create the data directory of a new cluster. Needs no running server."},
     Option{"disable-jobs", Type::Bool, "",
            "With --as-new-cluster, disable all jobs in the new cluster"},
-    Option{
-        "paused", Type::Bool, "",
-        "With --as-new-cluster, start with the scheduler paused, until `dkron scheduler resume`"},
+    Option{"paused", Type::Bool, "",
+           "A new cluster waits for `dkron scheduler resume`, unless you add --paused=false"},
     kSecretsKeyFile,
     Option{"data-dir", Type::String, "",
            "With --as-new-cluster, the data directory to create. It must be empty or absent."},
@@ -265,12 +264,12 @@ Result<Reply> make_new_cluster(const Path& file, const Flags& flags) {
   if (directory.empty() || node_name.empty())
     return usage_error("--as-new-cluster requires --data-dir and --node-name");
   const bool is_disabled = config::read_bool(flags.get("disable-jobs", kRestoreOptions));
-  const bool is_paused = config::read_bool(flags.get("paused", kRestoreOptions));
+  const bool is_paused = starts_paused(flags);
   DK_ASSIGN(auto keys, read_key_file(flags));
   DK_ASSIGN(const auto contents, check(file));
   if (!keys && !contents.secrets.empty()) keys = find_own_keys(directory, flags);
   DK_TRY(warn_about_secrets(file, contents, keys, nullptr));
-  warn_about_restrictions(contents.meta);
+  report_restrictions(contents.meta);
   if (flags.is_on("dry-run")) {
     DK_TRY(check_free(directory));
     return Reply{.data = json::object{{"data_dir", directory}, {"restored", false}},
@@ -307,13 +306,7 @@ Result<Reply> make_new_cluster(const Path& file, const Flags& flags) {
         "start dkron`");
   if (!is_disabled && contents.kinds.contains(state::kDestinationRows))
     print_line(kRestoredDestinationsNote);
-  if (is_paused) {
-    print_line("the scheduler is paused; start it with `dkron scheduler resume`");
-  } else if (!is_disabled) {
-    print_line(
-        "jobs are scheduled as soon as it starts; to prevent that, restore with --paused or "
-        "--disable-jobs");
-  }
+  if (is_paused) print_line("the scheduler is paused; start it with `dkron scheduler resume`");
   return Reply{.data = json::object{{"data_dir", directory},
                                     {"node_name", node_name},
                                     {"cluster_id", std::to_string(cluster)}}};

@@ -153,9 +153,6 @@ std::string DemoCluster::settings_of(const DemoNode& node) const {
     return json::serialize(settings);
   }
   settings["http-addr"] = ports_.endpoint(ports_.http(node.number));
-  // No web page may create jobs, neither from another origin nor through DNS rebinding.
-  settings["cors-allowed-origins"] = "self";
-  settings["http-allowed-hosts"] = "localhost";
   settings["rescue-dir"] = (home / "rescue").string();
   settings["secrets-key-file"] = (directory_.path() / "secrets.key").string();
   settings["enable-prometheus"] = true;

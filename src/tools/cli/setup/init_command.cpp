@@ -67,7 +67,7 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
   }
   DK_ASSIGN(source.lacks_authority, lacks_authority(source.snapshot, source.kit.keys()));
   DK_ASSIGN(source.snapshot, user.readable_copy(source.backup.file, &source.scratch));
-  warn_about_restrictions(verified.contents.meta);
+  report_restrictions(verified.contents.meta);
   return source;
 }
 
@@ -242,7 +242,7 @@ class ClusterInit {
                                           .rpc_address = addresses_.rpc(),
                                           .token_secret = context_.token,
                                           .by = operator_,
-                                          .is_paused = flags_.is_on("paused")},
+                                          .is_paused = source_ && starts_paused(flags_)},
                                          recover::preparation(files_.data_dir), system_clock());
   }
 
@@ -276,7 +276,7 @@ class ClusterInit {
       print_line("Only nodes with the region " +
                  escape_control_characters(flags_.get("region", config::agent_options())) +
                  " get runs.");
-      if (flags_.is_on("paused"))
+      if (starts_paused(flags_))
         print_line("The scheduler is paused until `dkron scheduler resume`.");
     } else {
       print_line(
@@ -329,7 +329,8 @@ Command init_command() {
        {"context", Type::String, "", "Name of the context to save. Defaults to \"default\"."},
        {"dry-run", Type::Bool, "",
         "With --restore, check the backup and the kit, and change nothing"},
-       {"paused", Type::Bool, "", "With --restore, start with the scheduler paused"},
+       {"paused", Type::Bool, "",
+        "A restored cluster waits for `dkron scheduler resume`, unless you add --paused=false"},
        {"recovery-kit", Type::String, "",
         "File to write the recovery kit to, by default recovery-kit in --config-dir.\n"
         "With --restore, the kit to read."},

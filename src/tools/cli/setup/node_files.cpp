@@ -24,8 +24,9 @@
 namespace dkron::cli {
 namespace {
 
-// The SHA-256 of packaging/dkron.yml, which test_init.py checks, and of that of 1.0.0 and 1.1.0.
-constexpr std::array<std::string_view, 2> kPackagedConfigHashes{
+// The SHA-256 of packaging/dkron.yml, which test_init.py checks, and of those of earlier releases.
+constexpr std::array<std::string_view, 3> kPackagedConfigHashes{
+    "c1a6d2dd4f3feb6466238db33d495cde7f969612ee844585ee1e9bb0a7c92743",
     "986f717ae6aa6417ee6977a4ace65c7b825df340e021fddfed42a26d18948de9",
     "53423c4a1477c04f35b2aa4ad01edd061699c4025fe3d5f8dd64a66da341c1e4"};
 
@@ -75,6 +76,7 @@ Result<void> check_config_text(const std::string& text) {
   // The credentials do not exist yet, so only the listeners are checked.
   config::Config listeners;
   listeners.server = loaded.config.server;
+  listeners.security.allows_insecure_cluster = true;
   listeners.rpc_port = loaded.config.rpc_port;
   DK_ASSIGN(const auto scratch, Scratch::make());
   listeners.data_dir = scratch->path();
