@@ -236,10 +236,12 @@ dkron_integration_test(failover TIMEOUT 400 ARGUMENTS --rounds 4 SMOKE
 dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 12 SOURCES roles/node lib/process)
 dkron_integration_test(outage TIMEOUT 900 ARGUMENTS --rounds 1 SOURCES coordination/recover)
 dkron_integration_test(kill TIMEOUT 600 ARGUMENTS --rounds 6 SOURCES storage core/state/runs)
-dkron_integration_test(packaging_scripts TIMEOUT 60 SOURCES packaging dev)
+dkron_integration_test(packaging_scripts TIMEOUT 60 SOURCES packaging dev domain/config)
+dkron_integration_test(doors TIMEOUT 120
+  SOURCES agent domain/config packaging Containerfile deploy/compose.yaml)
 set_tests_properties(integration.disk integration.partition integration.meeting integration.packaging_scripts
                      integration.replication integration.default_addresses integration.split_sites
-                     PROPERTIES SKIP_RETURN_CODE 77)
+                     integration.doors PROPERTIES SKIP_RETURN_CODE 77)
 dkron_integration_test(serf_peer TIMEOUT 300 NEEDS dkron_gossip_peer ENVIRONMENT TEST_WORKERS=16
   SOURCES coordination/gossip tests/serf_peer tests/golden/gossip)
 dkron_integration_test(dkron4_agents TIMEOUT 180 SOURCES core/needs coordination/rpc)

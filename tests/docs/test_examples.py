@@ -175,7 +175,7 @@ class Examples(PageTest):
                     continue
                 path.write_text(body.replace("REPLACE_WITH_THE_OUTPUT_OF_KEYGEN", "A" * 22 + "=="))
                 # The check contacts none of the hosts and providers that the settings name.
-                result = run_dkron("agent", f"--config={path}", "--check-config")
+                result = run_dkron("agent", f"--config={path}", "--check-config", "--allow-insecure-cluster")
                 self.assertEqual(result.returncode, 0, body + result.stderr)
                 self.assertNotIn("unknown", (result.stdout + result.stderr).lower(), body)
 

@@ -20,6 +20,7 @@ from host_disks import CACHE, PATH, package, system_with
 from systems import run
 
 COMMAND_DEADLINE_S = 180
+WITHOUT_AUTHENTICATION = "echo allow-insecure-cluster: true >>/etc/dkron/dkron.yml"
 MASKED_UNITS = ["apt-daily.timer", "apt-daily-upgrade.timer", "console-getty.service", "e2scrub_reap.service"]
 CGROUP_ROOTS = [path for path in map(pathlib.Path("/sys/fs/cgroup").joinpath, ("", "unified", "systemd"))
                 if (path / "cgroup.procs").exists()]
@@ -212,9 +213,9 @@ class HostTest(unittest.TestCase):
         return host
 
     def single_server(self, deb=None, **options):
-        """A new host with a ready server that has the packaged configuration."""
+        """A new host with a ready server that has the packaged configuration, without authentication."""
         host = self.host(**options)
         host.install(deb)
-        host.run("systemctl enable --now dkron")
+        host.run(f"{WITHOUT_AUTHENTICATION}; systemctl enable --now dkron")
         host.wait_ready()
         return host

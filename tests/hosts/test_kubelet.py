@@ -29,7 +29,7 @@ class Kubelet(HostTest):
                 kubectl -n {namespace} wait --timeout=2m --for=create serviceaccount/default""", stdin=json.dumps(role))
         write_kubeconfig(self.node, "/etc/kubeconfig", self.node.run("kubectl create token dkron"))
         self.node.write("/etc/systemd/system/dkron.service.d/kubernetes.conf",
-                        "[Service]\nEnvironment=KUBECONFIG=/etc/kubeconfig\n")
+                        "[Service]\nEnvironment=KUBECONFIG=/etc/kubeconfig DKRON_ALLOW_INSECURE_CLUSTER=true\n")
         self.node.install()
         self.node.run("systemctl enable --now dkron")
         self.node.wait_ready()

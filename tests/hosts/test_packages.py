@@ -39,6 +39,8 @@ class Packages(HostTest):
 
         apt_install(host, package(), UPGRADE)
         self.assertEqual(host.run(DESCRIBE), before)
+        self.assertEqual(host.unit("MainPID"), pid)  # The new version would not start without authentication.
+        host.run(f"echo allow-insecure-cluster: true >>{CONFIG}; /usr/share/dkron/package-hook upgrade")
         self.assertNotIn(host.unit("MainPID"), ("0", pid))
         host.run("touch /var/lib/dkron/go")
         host.wait_until("curl -s localhost:8080/v1/jobs/long | jq -e '.success_count == 1 and .error_count == 0'")
@@ -79,7 +81,7 @@ class Packages(HostTest):
         # The RPM database does not know that Debian's packages provide the shell and useradd.
         self.assertIn("dkron init", host.run("rpm -U --nodeps dkron.rpm"))
         change_user(host)
-        host.run("systemctl enable --now dkron")
+        host.run(f"echo allow-insecure-cluster: true >>{CONFIG}; systemctl enable --now dkron")
         before = host.run(DESCRIBE)
         for command in ("rpm --reinstall --nodeps dkron.rpm", "rpm -e dkron; rpm -U --nodeps dkron.rpm"):
             pid = host.unit("MainPID")

@@ -15,7 +15,7 @@ class Shutdown(HostTest):
         host = self.node = self.host()
         host.install(deb)
         host.write("/etc/systemd/system/dkron.service.d/test.conf",
-                   f"[Service]\nEnvironment=DKRON_DRAIN_TIMEOUT={drain}\n{service}\n")
+                   f"[Service]\nEnvironment=DKRON_DRAIN_TIMEOUT={drain} DKRON_ALLOW_INSECURE_CLUSTER=true\n{service}\n")
         host.run(f"{prepare}\nsystemctl daemon-reload; systemctl enable --now dkron")
         host.wait_ready()
         return host

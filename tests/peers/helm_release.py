@@ -13,6 +13,7 @@ from kubernetes_pods import Kubelet
 CHART = ROOT / "deploy/helm"
 NAMESPACE = "scheduler"
 SERVERS = [f"dkron-server-{number}" for number in range(5)]
+WITHOUT_AUTH = "auth.enabled=false,server.config.allow-insecure-cluster=true,agent.config.allow-insecure-cluster=true"
 # The pods share the host's network, so a server cannot listen on all addresses.
 VALUES = {"server": {"minReadySeconds": 0, "env": [{"name": "DKRON_HTTP_ADDR", "value": "$(POD_IP):8080"}]},
           "agent": {"replicas": 1}}

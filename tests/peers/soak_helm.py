@@ -5,7 +5,7 @@ import re
 
 import cases
 from harness import eventually
-from helm_release import NAMESPACE, SERVERS, ReleaseTest
+from helm_release import NAMESPACE, SERVERS, WITHOUT_AUTH, ReleaseTest
 from kubernetes_pods import MERGE
 
 
@@ -146,14 +146,14 @@ class Variants(ReleaseTest):
 
     def test_an_open_cluster_scales_down(self):
         self.kubelet.scheme = "http"
-        settings = "auth.enabled=false,tls.enabled=false,gossipEncryption.enabled=false"
+        settings = f"{WITHOUT_AUTH},tls.enabled=false,gossipEncryption.enabled=false"
         self.deploy(settings, "server.replicas=5")
         self.wait_healthy(5)
         self.deploy_with_hook(settings)
         self.wait_healthy()
 
     def test_join_tokens_work_without_authentication(self):
-        self.deploy("server.replicas=1", "auth.enabled=false")
+        self.deploy("server.replicas=1", WITHOUT_AUTH)
         self.wait_healthy(1)
         self.assertIn(self.agents()[0].name, self.registered())
 

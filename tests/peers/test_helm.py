@@ -12,16 +12,19 @@ import yaml
 
 import cases
 from harness import DEADLINE_S
-from helm_release import CHART, NAMESPACE, SERVERS, ReleaseTest
+from helm_release import CHART, NAMESPACE, SERVERS, WITHOUT_AUTH, ReleaseTest
 from kubernetes_cluster import PROGRAMS
 
 SECRETS = ["dkron-auth", "dkron-tls", "dkron-gossip-encryption", "dkron-job-secrets", "dkron-server-join",
            "dkron-agent-join"]
+FINGERPRINT = "cd" * 32
+OWN_SECRETS = ("auth.existingSecret=dkron-auth,tls.existingSecret=dkron-tls,jobSecrets.existingSecret=dkron-job-secrets,"
+               f"gossipEncryption.existingSecret=dkron-gossip-encryption,tls.fingerprint={FINGERPRINT}")
 
 
 def render(*arguments):
-    return subprocess.run([PROGRAMS / "helm", "template", *arguments, CHART], env={}, capture_output=True, text=True,
-                          timeout=DEADLINE_S)
+    return subprocess.run([PROGRAMS / "helm", "template", f"--set={OWN_SECRETS}", *arguments, CHART], env={},
+                          capture_output=True, text=True, timeout=DEADLINE_S)
 
 
 def render_objects(*arguments):
@@ -40,9 +43,8 @@ class Values(unittest.TestCase):
             objects = render_objects("dkron", f"--set-json=agent.config={json.dumps(tags)}")
             agents = json.dumps(objects["Deployment", "dkron-agent"])
             self.assertEqual([name for name in SECRETS if name in agents], ["dkron-agent-join"])
-            authority = ssl.PEM_cert_to_DER_cert(secret_text(objects, "dkron-tls", "tls.crt"))
             token = secret_text(objects, "dkron-agent-join", "token")
-            self.assertIn(f"dkron1.agent.{hashlib.sha256(authority).hexdigest()}.", token)
+            self.assertIn(f"dkron1.agent.{FINGERPRINT}.", token)
             self.assertIn(f"\n{token} size=2000000 team=a\n", secret_text(objects, "dkron-server-join", "accepted"))
 
     def test_a_fingerprint_stands_in_for_a_ca_that_cannot_be_read(self):
@@ -50,8 +52,8 @@ class Values(unittest.TestCase):
         self.assertIn(f".{'ab' * 32}.", secret_text(objects, "dkron-agent-join", "token"))
 
     def test_values_that_rule_out_join_tokens_keep_the_init_container(self):
-        for setting in ("joinTokens.enabled=false", "jobSecrets.enabled=false", "tls.existingSecret=own",
-                        "auth.enabled=false,gossipEncryption.enabled=false", "agent.config.tags.team=a b",
+        for setting in ("joinTokens.enabled=false", "jobSecrets.enabled=false", "tls.fingerprint=",
+                        f"{WITHOUT_AUTH},gossipEncryption.enabled=false", "agent.config.tags.team=a b",
                         "agent.config.tags.team=" + "a" * 175, "agent.env[0].name=DKRON_TAGS"):
             with self.subTest(setting):
                 objects = render_objects("dkron", f"--set={setting}")
@@ -69,7 +71,7 @@ class Values(unittest.TestCase):
         standby = (f"--set=region=west,tls.trustedSecret=ca,federation.token={token}@dkron-peers.x.svc:6868,"
                    "federation.servers={east.test,::1}")
         objects = render_objects("dkron-west", standby)
-        self.assertNotRegex(json.dumps(list(objects.values())), "issuer|dkron-west-tls|gossip-encryption")
+        self.assertNotRegex(json.dumps(list(objects.values())), "issuer|dkron-tls|gossip-encryption")
         self.assertEqual(secret_text(objects, "dkron-west-server-join", "token"),
                          f"{token}@dkron-west-peers.default.svc:6868,east.test:6868,[::1]:6868")
         self.assertIn("a release of the same name", render("dkron", standby).stderr)
@@ -87,6 +89,11 @@ class Values(unittest.TestCase):
                                ("agent.config.data-dir=/data", "agent.config cannot set data-dir"),
                                ("server.processors.mail.ops.host=h", "'mail'"),
                                ("plugins.image=own,agent.config.plugin-dir=/p", "agent.config cannot set plugin-dir"),
+                               ("auth.enabled=false", "set server.config.allow-insecure-cluster"),
+                               ("auth.existingSecret=,jobSecrets.existingSecret=",
+                                "name them in auth.existingSecret, jobSecrets.existingSecret"),
+                               ("kubernetesExecutor.enabled=true,kubernetesExecutor.namespaces={batch}",
+                                "needs agent.persistence.enabled"),
                                ("tls.fingerprint=abc", "/tls/fingerprint"),
                                ("ingress.enabled=true", "ingress.host is empty"),
                                ("serviceMonitor.enabled=true", "serviceMonitor.tokenSecret is empty"),
@@ -155,7 +162,8 @@ class Release(ReleaseTest):
         secrets = [self.kubelet.secret(name) for name in SECRETS]
         self.assertIn("this release uses join tokens", self.try_deploy("jobSecrets.enabled=false").stderr)
         self.deploy(tags, "kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces={default}",
-                    "ingress.enabled=true", "ingress.host=dkron.example.com", "ingress.tlsSecret=web")
+                    "agent.persistence.enabled=true", "ingress.enabled=true", "ingress.host=dkron.example.com",
+                    "ingress.tlsSecret=web")
         self.assertEqual([self.kubelet.secret(name) for name in SECRETS], secrets)
         self.kubelet.until(lambda: self.may("agent", "create", "jobs", "default"), "the agents may create Jobs")
         self.assertTrue(self.may("agent", "get", "pods/log", "default"))

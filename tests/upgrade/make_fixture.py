@@ -233,7 +233,7 @@ def make(fixture, scratch):
     assert not list(differences(before_crash, state)), "the crash has changed the state"
 
     dkron("snapshot", "restore", fixture / "archive.snapshot", "--as-new-cluster", "--data-dir", restored / "data",
-          "--node-name", NODE_NAME)
+          "--paused=false", "--node-name", NODE_NAME)
     record(restored, read_restored_state, fixture / "archive.json")
     record_managed(fixture / "managed")
     record_open_work(fixture / "open-work")

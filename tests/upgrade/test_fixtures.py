@@ -107,7 +107,7 @@ class Release010(ServerTest):
 
     def check_new_cluster_from(self, archive):
         self.dkron("snapshot", "restore", archive, "--as-new-cluster", "--data-dir", self.data,
-                   "--node-name", NODE_NAME)
+                   "--paused=false", "--node-name", NODE_NAME)
         self.assert_state(load(self.fixture / "archive.json"), read_restored_state(self.node.start()))
 
 

@@ -109,7 +109,7 @@ class OpenWork120(ClusterTest):
         restored = Server()
         self.addCleanup(restored.close)
         succeed(snapshot("restore", build(self.backup), "--as-new-cluster", "--data-dir", restored.directory / "data",
-                         "--node-name", restored.name))
+                         "--paused=false", "--node-name", restored.name))
         self.assert_kept("history", read_history(restored.start()))
 
 

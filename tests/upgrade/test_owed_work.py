@@ -182,7 +182,8 @@ class OwedWork130(ClusterTest):
         """A restore withdraws the requests, and puts all work in doubt."""
         data = self.server.directory / "data"
         shutil.rmtree(data)
-        succeed(snapshot("restore", archive, "--as-new-cluster", "--data-dir", data, "--node-name", self.server.name))
+        succeed(snapshot("restore", archive, "--as-new-cluster", "--data-dir", data, "--node-name", self.server.name,
+                         "--paused=false"))
         self.start()
         work, restored = self.recorded["work"], read_owed_work(self.server)
         self.assert_kept(without({"owed"}, work), restored)

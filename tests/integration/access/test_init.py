@@ -323,7 +323,7 @@ class Setup(ServerTest):
         new.refuses("cannot decrypt", "init", "--restore", snapshot, "--recovery-kit", server.kit)
         new.refuses("already exists", "init", "--recovery-kit", kit)
         self.assertEqual(new.files(), {})
-        new.ok("init", "--restore", snapshot, "--recovery-kit", kit, "--paused")
+        new.ok("init", "--restore", snapshot, "--recovery-kit", kit)
         self.assertRegex(new.start().ok("secret", "list", DKRON_TOKEN=server.token()), "password .* yes")
         eventually(lambda: "scheduler_paused" in new.run("status").stdout, "the scheduler is paused")
 

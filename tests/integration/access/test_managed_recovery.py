@@ -117,7 +117,7 @@ class Restore(ManagedTest):
         new = cluster.add("new", True)
         del cluster.nodes["server1"], cluster.nodes["new"]
         new.name, cluster.nodes[name] = name, new
-        succeed(new.set_up("init", f"--restore={snapshot}", f"--recovery-kit={kit}"))
+        succeed(new.set_up("init", f"--restore={snapshot}", f"--recovery-kit={kit}", "--paused=false"))
         for agent in cluster.agents:
             agent.arguments.append(f"--retry-join={new.ip}:8946")
         return new.start()

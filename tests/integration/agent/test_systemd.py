@@ -81,6 +81,8 @@ class Service(ServerTest):
     def test_only_a_leave_or_invalid_settings_prevent_a_restart(self):
         self.assertEqual(unit_values("Restart") + unit_values("OOMPolicy"), ["always", "continue"])
         server = self.server(environment=dict(pair.split("=") for pair in unit_values("Environment")))
+        self.assertEqual(server.launch().wait_exit(), 1)
+        server.environment["DKRON_ALLOW_INSECURE_CLUSTER"] = "true"
         manager = Manager(self, server)
         self.assertEqual(server.start().call("POST", "/v1/leave?force=true").status, 200)
         left = str(server.wait_exit())

@@ -122,7 +122,7 @@ class Managed(ClusterTest):
             shutil.copytree(location, os.environ["RECORD_CHAIN"], ignore=shutil.ignore_patterns("dkron-*"))
 
         new = cluster.add("new1", True)
-        succeed(new.set_up("init", "--restore", build(location), "--recovery-kit", kit))
+        succeed(new.set_up("init", "--restore", build(location), "--recovery-kit", kit, "--paused=false"))
         back_up(cluster, new)
         new.start()
         eventually(lambda: new.leader() and ranges(new), "a base of the new cluster")

@@ -196,7 +196,7 @@ class OneServer(ServerTest):
         s.kill()
         other = self.server(name="other")
         data = other.directory / "data"
-        arguments = ("restore", file, "--as-new-cluster", "--data-dir", data, "--node-name", "other")
+        arguments = ("restore", file, "--as-new-cluster", "--paused=false", "--data-dir", data, "--node-name", "other")
         made = snapshot(*arguments)
         self.assertEqual(made.returncode, 0, made.stderr)
         self.assertIn("start it with: dkron agent --server --node-name=other", made.stdout)

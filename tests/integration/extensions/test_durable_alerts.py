@@ -107,7 +107,7 @@ class Backups(ServerTest):
         for file in self.files:
             copy = self.server(arguments=self.hook.flags)
             succeed(snapshot("restore", file, "--as-new-cluster", "--data-dir", copy.directory / "data",
-                             "--node-name", copy.name))
+                             "--paused=false", "--node-name", copy.name))
             self.assert_only_new_is_sent(copy.start(), self.hook)
 
     def test_a_drill_sends_nothing(self):

@@ -74,7 +74,8 @@ class Image(unittest.TestCase):
     def check_replacement(self, namespace):
         api = f"http://{namespace.address}:8080"
         for name in ("first", "second"):
-            self.create(name, namespace, ["agent", "--server", "--bootstrap-expect=1", "--node-name=node1"],
+            self.create(name, namespace, ["agent", "--server", "--bootstrap-expect=1", "--node-name=node1",
+                                          "--allow-insecure-cluster"],
                         "--volume=data:/dkron.data")
             started = time.monotonic()
             self.podman("start", name)

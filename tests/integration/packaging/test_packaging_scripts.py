@@ -2,11 +2,12 @@
 
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
 
-from harness import DEADLINE_S, ROOT
+from harness import BINARY, DEADLINE_S, ROOT
 from network import own_namespace
 
 # Without a PATH to any program, the script could not install anything even if it accepted the system.
@@ -15,7 +16,10 @@ WITH_OWN_ETC = 'mount --bind "$0" /etc && PATH=$0 exec "$1"'
 WITH_OWN_SYSTEM = 'for d in etc var/lib run usr/share; do mount -n --bind "$0/$d" "/$d" || exit; done; exec "$@"'
 SYSTEMCTL = """#!/bin/sh
 case $* in
+  *MainPID*) cat /run/pid 2>/dev/null || echo 0 ;;
+  *Environment*) echo 'DKRON_REQUIRE_AUTH=true "NOTE=two words"' ;;
   show*) echo batch ;;
+  try-restart*) echo restarted ;;
   enable*) touch /run/enabled ;;
   disable*) rm -f /run/enabled ;;
   *is-*) test -e /run/enabled ;;
@@ -45,7 +49,7 @@ class Scripts(unittest.TestCase):
                 self.assertIn(f"needs Debian 12 or 13, and this is {name}.", result.stderr)
                 self.assertIn("./dev image", result.stderr)
 
-    def test_the_package_keeps_the_configuration_the_user_and_the_service(self):
+    def prepare_system(self):
         root = self.directory
         for directory in ("etc", "var/lib", "run/systemd/system", "usr/share/dkron"):
             (root / directory).mkdir(parents=True)
@@ -54,6 +58,35 @@ class Scripts(unittest.TestCase):
                            "usr/share/dkron/dkron.yml": (ROOT / "packaging/dkron.yml").read_text()}.items():
             (root / name).write_text(text)
         (root / "systemctl").chmod(0o755)
+
+    def test_an_upgrade_keeps_a_node_running_that_would_not_start_again(self):
+        self.prepare_system()
+        root = self.directory
+        hook, config = shutil.copy(ROOT / "packaging/package-hook", root / "usr/share/dkron"), root / "dkron.yml"
+        (root / "usr/bin").mkdir()
+        (root / "usr/bin/dkron").symlink_to(BINARY)
+        # A user namespace does not allow setting groups.
+        (root / "setpriv").write_text('#!/bin/sh\nshift 3\nexec "$@"\n')
+        (root / "setpriv").chmod(0o755)
+
+        def upgrade(settings, **environment):
+            config.write_text("server: true\n" + settings)
+            with subprocess.Popen(["/bin/sh", "-c", "read line", "agent", "--config", "dkron.yml"], cwd=root,
+                                  env=environment, stdin=subprocess.PIPE) as node:
+                (root / "run/pid").write_text(str(node.pid))
+                result = self.execute("unshare", "--mount", "sh", "-c", WITH_OWN_SYSTEM, root, hook, "upgrade")
+            self.assertEqual(result.returncode, 0, result.stderr)
+            return result
+
+        refused = upgrade("")
+        self.assertRegex(refused.stderr, "(?s)allow-insecure-cluster.*the old one keeps running")
+        self.assertNotIn("restarted", refused.stdout)
+        self.assertIn("restarted", upgrade("allow-insecure-cluster: true").stdout)
+        self.assertIn("restarted", upgrade("", DKRON_ALLOW_INSECURE_CLUSTER="true").stdout)
+
+    def test_the_package_keeps_the_configuration_the_user_and_the_service(self):
+        self.prepare_system()
+        root = self.directory
         config, enabled = root / "etc/dkron/dkron.yml", root / "run/enabled"
 
         def hook(verb):

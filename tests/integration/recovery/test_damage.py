@@ -111,7 +111,7 @@ class OneServer(ServerTest):
         self.assertEqual(saved.returncode, 0, saved.stderr)
         os.rename(data, s.directory / "damaged")
         made = run_dkron("snapshot", "restore", str(file), "--as-new-cluster", "--data-dir", str(data),
-                         "--node-name", s.name)
+                         "--paused=false", "--node-name", s.name)
         self.assertEqual(made.returncode, 0, made.stderr)
         s.start()
         self.assertEqual(self.names(s), names)

@@ -81,7 +81,7 @@ class Guarantee(ClusterTest):
             data = server.directory / "data"
             data.rename(server.directory / f"lost{life}")
             self.command(server, "snapshot", "restore", str(snapshot), "--as-new-cluster", f"--data-dir={data}",
-                         f"--node-name={server.name}")
+                         "--paused=false", f"--node-name={server.name}")
             server.start()
             cluster.wait_leader().run("fenced")
         numbers = [int(line) for line in lines(fences)]

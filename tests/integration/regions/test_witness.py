@@ -98,7 +98,7 @@ class Managed(ManagedTest):
         witness.stop()
         succeed(run_dkron("snapshot", "save", str(snapshot), f"--data-dir={witness.directory / 'data'}"))
         new = cluster.add("new", True)
-        succeed(new.set_up("init", f"--restore={snapshot}", f"--recovery-kit={kit}"))
+        succeed(new.set_up("init", f"--restore={snapshot}", f"--recovery-kit={kit}", "--paused=false"))
         new.start()
         self.assertEqual(job_names(cluster.wait_leader()), {"probe", "last"})
         self.assertEqual([secret["decryptable"] for secret in new.get("/v1/secrets")], [True])

@@ -5,6 +5,7 @@ its bridges, and to split the network is to move links to other bridges, so that
 dead switch. A second link, which no partition touches, leads from each node's API to the test.
 """
 
+import contextlib
 import ctypes
 import os
 import subprocess
@@ -85,6 +86,20 @@ class Namespace:
 
     def inside(self, *command):
         subprocess.run([*self.prefix, *command], check=True)
+
+    @contextlib.contextmanager
+    def entered(self):
+        """The sockets and processes that this thread creates meanwhile are in the namespace."""
+        def switch_to(namespace):
+            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
+                raise OSError(ctypes.get_errno(), "cannot enter a network namespace")
+
+        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{self.holder.pid}/ns/net") as other:
+            switch_to(other)
+            try:
+                yield
+            finally:
+                switch_to(own)
 
     def move(self, side):
         ip("link", "set", f"port{self.number}", "master", f"side{side}")

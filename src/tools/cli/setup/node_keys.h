@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "domain/config/config.h"
 #include "domain/secrets/keyring.h"
 #include "tools/cli/api_command.h"
 
