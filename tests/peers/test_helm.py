@@ -1,7 +1,6 @@
 """The Helm chart against a real control plane. soak_helm.py has the slow scenarios."""
 
 import base64
-import hashlib
 import json
 import socket
 import ssl
@@ -18,7 +17,8 @@ from kubernetes_cluster import PROGRAMS
 SECRETS = ["dkron-auth", "dkron-tls", "dkron-gossip-encryption", "dkron-job-secrets", "dkron-server-join",
            "dkron-agent-join"]
 FINGERPRINT = "cd" * 32
-OWN_SECRETS = ("auth.existingSecret=dkron-auth,tls.existingSecret=dkron-tls,jobSecrets.existingSecret=dkron-job-secrets,"
+OWN_SECRETS = ("auth.existingSecret=dkron-auth,tls.existingSecret=dkron-tls,"
+               "jobSecrets.existingSecret=dkron-job-secrets,"
                f"gossipEncryption.existingSecret=dkron-gossip-encryption,tls.fingerprint={FINGERPRINT}")
 
 
