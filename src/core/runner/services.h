@@ -93,10 +93,9 @@ struct Services {
   state::DefinitionCache* definitions = nullptr;  // The state machine's. It only saves time.
   // Runs that have waited do not start meanwhile, because the outage counts against their deadline.
   std::function<bool()> is_outage_unrecorded = [] { return false; };
-  // The value of Job::dropped_setting. Any thread.
-  std::function<std::string(const model::Job&)> describe_dropped = [](const model::Job&) {
-    return std::string();
-  };
+  // The value of Job::dropped_setting. Any thread. Without it, as in `dkron simulate`, stored jobs
+  // keep the defaults that they have.
+  std::function<std::string(const model::Job&)> describe_dropped{};
   // Copies of these services share it.
   std::shared_ptr<NodeWaitLog> node_waits = std::make_shared<NodeWaitLog>();
 };

@@ -188,6 +188,11 @@ raft::Command RandomCommands::job_command() {
     case 5:
       return from_text(Kind::TrimLedger, "uid: {} now {}", job.uid(), time(30 * 86'400 - 200));
     case 6:
+      if (version_ >= kSafeDefaultsVersion && one_in(2)) {
+        return from_text(Kind::AdoptDefaults,
+                         "jobs <uid: {} revision: {} nodes: 'all'> cluster_timezone: 'UTC'",
+                         job.uid(), job.revision());
+      }
       if (one_in(2))
         return from_text(Kind::MarkNodeWait, "uid: {} is_waiting: {}", job.uid(), below(2));
       return from_text(

@@ -54,6 +54,7 @@ void build_command_tree(const std::vector<std::string>& arguments, Command* root
                     status_command(),
                     stop_jobs_command(),
                     tls_command(),
+                    upgrade_command(),
                     version_command(),
                     http_command(),
                     shell_command(),

@@ -58,6 +58,7 @@ Command snapshot_command();
 Command drill_command();
 Command status_command();
 Command tls_command();
+Command upgrade_command();
 Command version_command();
 Command health_command();
 

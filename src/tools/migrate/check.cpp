@@ -8,6 +8,7 @@
 #include "domain/model/imported_history.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
+#include "tools/migrate/default_changes.h"
 #include "tools/migrate/marks.h"
 
 namespace dkron::migrate {
@@ -90,6 +91,11 @@ std::vector<std::string> differences(const model::Job& job, Instant now) {
     notes.emplace_back(
         "the nodes need AWS credentials that also allow ecs:StopTask and ecs:ListTasks, which is "
         "not checked");
+  // The manual lists what applies to nearly every job.
+  for (const DefaultChange& one : find_default_changes(job, TimeZone::utc(), now)) {
+    if (one.effect == Effect::Changes || one.effect == Effect::MayChange)
+      notes.push_back(one.change + "; " + one.step);
+  }
   if (job.processors.size() > 1)
     notes.emplace_back("each processor gets the unchanged output here, in a defined order");
   return notes;

@@ -53,7 +53,7 @@ std::vector<StoredSample> stored_samples() {
        "revision past skip_until takeover_at backlog pause.since pause.by pause.until "
        "pause.skips_missed pause.holds_all"},
       {"m/cluster", "ClusterState", "",
-       "cluster_id format_version last_uid cluster_version fence_offset"},
+       "cluster_id format_version last_uid cluster_version fence_offset timezone"},
   };
 }
 

@@ -85,9 +85,10 @@ DefaultsAdopter::DefaultsAdopter(const Services& services) : services_(services)
 
 void DefaultsAdopter::find_jobs() {
   term_.begin();
-  is_allowed_ = true;
+  is_allowed_ = services_.describe_dropped != nullptr;
   is_busy_ = false;
   pending_.clear();
+  if (!is_allowed_) return;
   services_.index.visit([this](const state::JobSummary& job) {
     if (job.has_former_defaults) pending_.push_back(job.uid);
   });

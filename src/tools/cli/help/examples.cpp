@@ -279,6 +279,7 @@ constexpr HelpExample kHelpExamples[] = {
      "dkron tls cert create --cli --node-name laptop"},
     {"tls cert revoke", "Revoke the certificate of a client",
      "dkron tls cert revoke cli-laptop.pem"},
+    {"upgrade check", "See what an upgrade changes for the jobs", "dkron upgrade check"},
     {"version", "Print the version for a script", "dkron version -o json"}};
 
 }  // namespace

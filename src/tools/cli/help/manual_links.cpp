@@ -117,6 +117,7 @@ constexpr SectionRow kCommandSections[] = {
     {"stop-jobs", "docs/operations/install.md#the-systemd-service"},
     {"tls cert revoke", "docs/operations/tls.md#revoking-a-certificate"},
     {"tls", "docs/operations/tls.md#certificates"},
+    {"upgrade", "docs/operations/upgrade.md#checking-what-will-change"},
     {"version", "docs/operations/upgrade.md#checking-the-version"},
     {"", "docs/index.md"}};
 
