@@ -9,6 +9,7 @@
 #include "agent/health/unset_clock.h"
 #include "coordination/cluster/health/node_report.h"
 #include "core/archive/snapshot_files.h"
+#include "core/state/calendars/calendars.h"
 #include "core/state/machine.h"
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
@@ -70,6 +71,14 @@ cluster::Findings check_paused_pools(const leader::Leader& leader) {
       cluster::make_finding("pools_paused", "", "paused pools start no runs: " + joined(pools))};
 }
 
+cluster::Findings check_calendars(const store::Store& store) {
+  const Instant now = system_clock().wall();
+  const auto ending = state::list_ending_calendars(store.reader(), now);
+  if (!ending || ending->empty()) return {};
+  return {cluster::make_finding("calendars_ending", "",
+                                state::describe_ending_calendars(*ending, now))};
+}
+
 cluster::Findings check_delay(const runner::Launcher::Delay& delay) {
   constexpr Duration kToleratedDelay = seconds(5);
   if (delay.jobs == 0 || delay.length < kToleratedDelay) return {};
@@ -117,6 +126,8 @@ ServerHealth::ServerHealth(const Services& services)
       snapshot_file_(services.core.loop(), services.core.request_workers(),
                      std::bind_front(find_snapshot_file, services.core.config().snapshots,
                                      services.core.config().data_dir)),
+      calendar_findings_(services.core.loop(), services.core.request_workers(),
+                         [&store = services.replica.store()] { return check_calendars(store); }),
       monitor_({services.core.loop(), system_clock(), services.core.peers(), services.core.client(),
                 services.core.config().node_name,
                 [&raft = services.replica.raft()] {
@@ -253,6 +264,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
+    add_findings(&facts.reported, calendar_findings_.value());
     add_findings(&facts.reported, services_.alerts.outbox_findings());
     facts.advice = services_.alerts.advice();
     if (!is_loading) add_findings(&facts.reported, job_findings_.findings());

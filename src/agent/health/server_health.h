@@ -77,6 +77,7 @@ class ServerHealth {
 
   Services services_;
   Sampled<SnapshotFile> snapshot_file_;
+  Sampled<cluster::Findings> calendar_findings_;
   cluster::HealthMonitor monitor_;
   cluster::JobCoverage coverage_;
   cluster::RegionMonitor regions_;

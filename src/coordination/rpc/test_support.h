@@ -104,7 +104,7 @@ class FakeControl final : public state::Control {
   }
   state::Response record(const state::RunJob& request) {
     last = "run " + request.name + (request.wait ? " wait" : "") +
-           (request.respect_concurrency ? " respect" : "");
+           (request.respect_concurrency == true ? " respect" : "");
     state::StartedRun run;
     run.group = 1'700'000'000'000'000'009;
     run.job.name = request.name;

@@ -230,7 +230,7 @@ void add_run_variables(const state::AttemptOpened& attempt, std::string* env) {
   add("NODE_NAME", attempt.node);
   add("EXECUTION_GROUP", std::to_string(attempt.group));
   add("ATTEMPT", std::to_string(attempt.attempt));
-  if (!attempt.scheduled_at.is_zero()) add("SCHEDULED_AT", format_rfc3339(attempt.scheduled_at));
+  if (!attempt.given_time().is_zero()) add("SCHEDULED_AT", format_rfc3339(attempt.given_time()));
   if (attempt.pipeline != nullptr && !attempt.pipeline->scheduled_at.is_zero())
     add("PIPELINE_SCHEDULED_AT", format_rfc3339(attempt.pipeline->scheduled_at));
 }

@@ -2,7 +2,8 @@
 //
 // A state that was replaced, and one that was given up before it counted, lie beside the present
 // one until their rows are erased through the log, a few thousand at a time. A restore of which
-// nothing was heard for kIdleLimit is given up. It exists for one leadership. Main loop's thread.
+// nothing was heard for kIdleLimit is given up. It also runs the FinishedJobCleaner. It exists for one
+// leadership. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 
 #include "core/runner/engine/term.h"
 #include "core/runner/services.h"
+#include "core/runner/expiry/finished_job_cleaner.h"
 
 namespace dkron::runner {
 
@@ -30,6 +32,7 @@ class StateCleaner {
 
   Services services_;
   Term term_{services_};
+  FinishedJobCleaner finished_jobs_{services_};
   // The restore under way, as it was when it last moved.
   std::uint64_t watched_id_ = 0;
   std::uint64_t watched_pages_ = 0;

@@ -97,7 +97,9 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->waits_for_node = state.waits_for_node();
   summary->is_held = state.has_hold();
   summary->is_queued = state.is_queued();
-  summary->has_ignored_http_status = state.ignored_http_status() != 0;
+  summary->has_overlapping_runs = state.open_groups() > 1;
+  summary->has_hung_run = state.has_hung_run();
+  summary->may_be_spent = state.has_spent_version();
   summary->success_count = state.success_count();
   summary->error_count = state.error_count();
   summary->status = parse_status(state.status());
@@ -173,7 +175,8 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
           .pool = target.pool(),
           .admitted_at = admission_time(group, target),
           .pipeline = pipeline_context_of(group),
-          .canceled_by = target.canceled_by()};
+          .canceled_by = target.canceled_by(),
+          .gets_pipeline_time = group.gets_pipeline_time() && group.has_step()};
 }
 
 }  // namespace dkron::state

@@ -36,7 +36,9 @@ struct JobFlags {
   bool is_one_off : 1 = false;  // Its own schedule has only fixed times.
   bool has_gap : 1 = false;     // See runs/gaps.h.
   bool is_queued : 1 = false;
-  bool has_ignored_http_status : 1 = false;
+  bool has_overlapping_runs : 1 = false;
+  bool has_hung_run : 1 = false;     // See owed/hung_runs.h.
+  bool may_be_spent : 1 = false;     // See is_spent().
   bool has_parent : 1 = false;
   bool has_delete_after : 1 = false;
   bool has_expiry : 1 = false;
@@ -143,6 +145,10 @@ struct AttemptOpened {
   Instant admitted_at{};  // When the run was launched, or got its first slot for this target.
   model::PipelineContextPtr pipeline{};
   std::string canceled_by{};  // Not empty: it must not start, and is only followed to its end.
+  bool gets_pipeline_time = false;
+
+  // What the process receives as its scheduled time.
+  Instant given_time() const { return gets_pipeline_time ? pipeline->scheduled_at : scheduled_at; }
 };
 Instant admission_time(const store::OpenGroup& group, const store::Target& target);
 // Describes the target at `index` for a node that may already have the attempt.

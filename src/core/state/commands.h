@@ -108,6 +108,8 @@ enum class Kind : std::uint16_t {
   UpdateIncidents = 104,
   ReportOutageAlert = 105,
   MarkNodeWait = 106,
+  ReviewRuns = 107,
+  ForgetFinishedJobs = 108,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -68,7 +69,7 @@ struct StartedRun {
 struct RunJob {
   using Response = StartedRun;
   std::string name{};
-  bool respect_concurrency = false;
+  std::optional<bool> respect_concurrency{};  // By default, true from kSafeDefaultsVersion on.
   bool wait = false;  // Responds when the run and its retries have finished.
   WriteOptions options{};
   model::RunInputsPtr inputs{};

@@ -186,6 +186,9 @@ raft::Command RandomCommands::job_command() {
                        "{1}> output: 'x'>",
                        job.name(), time(), now_s_);
     case 5:
+      if (one_in(3)) return from_text(Kind::ReviewRuns, "uid: {} now {}", job.uid(), time());
+      if (one_in(3))
+        return from_text(Kind::ForgetFinishedJobs, "names: '{}' before {}", job.name(), time());
       return from_text(Kind::TrimLedger, "uid: {} now {}", job.uid(), time(30 * 86'400 - 200));
     case 6:
       if (one_in(2))

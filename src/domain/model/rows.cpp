@@ -99,7 +99,6 @@ void read_state(const store::JobState& s, Job* job) {
   job->failed_pipeline_step = s.pipelines().failed_step();
   job->needed_by.assign(s.needed_by().begin(), s.needed_by().end());
   job->waiting_times = s.waiting_times();
-  job->ignored_http_status = s.ignored_http_status();
   job->deadline_status = s.deadline_status();
   job->held_by = s.hold().by();
   job->held_reason = s.hold().reason();

@@ -69,7 +69,6 @@ void add_ours(const Job& job, Wire* message) {
   message->set_failed_pipeline_step(job.failed_pipeline_step);
   encode_field(job.needed_by, message->mutable_needed_by());
   message->set_waiting_times(job.waiting_times);
-  message->set_ignored_http_status(job.ignored_http_status);
   message->set_deadline_status(job.deadline_status);
   message->set_held_by(job.held_by);
   message->set_held_reason(job.held_reason);
@@ -94,7 +93,6 @@ void read_ours(const Wire& message, Job* job) {
   job->failed_pipeline_step = message.failed_pipeline_step();
   decode_field(message.needed_by(), &job->needed_by);
   job->waiting_times = message.waiting_times();
-  job->ignored_http_status = message.ignored_http_status();
   job->deadline_status = message.deadline_status();
   job->held_by = message.held_by();
   job->held_reason = message.held_reason();

@@ -53,7 +53,7 @@ struct RunContext {
   std::int64_t group = 0;
   std::uint32_t attempt = 1;
   std::uint64_t fence = 0;
-  Instant scheduled_at;  // Zero for manual runs and dependents.
+  Instant scheduled_at;  // For a step, that of its pipeline run. Zero for manual runs.
   Config config;         // Includes `secrets.config`.
   model::RunInputsPtr inputs{};  // Null: none.
   Path spool_path;

@@ -39,6 +39,7 @@ constexpr auto kDetailRows = std::to_array<DetailRow>({
     {ErrorDetail::CertificateNotCurrent, "certificate_not_current", ""},
     {ErrorDetail::ConnectionClosed, "connection_closed", ""},
     {ErrorDetail::AlreadySucceeded, "already_succeeded", ""},
+    {ErrorDetail::ConflictingRun, "conflicting_run", ""},
 });
 
 }  // namespace

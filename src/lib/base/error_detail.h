@@ -38,8 +38,9 @@ enum class ErrorDetail : std::uint8_t {
   UnknownAuthority = 20,
   CertificateNotCurrent = 21,  // It has expired, or is not yet valid.
   ConnectionClosed = 22,
-  // A replay needs a confirmation.
+  // A replay needs a confirmation, or a one-off job has finished and must not be created again.
   AlreadySucceeded = 23,
+  ConflictingRun = 24,  // The job's concurrency policy refuses a manual run.
 };
 
 // "no_leader".

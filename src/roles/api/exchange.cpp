@@ -21,6 +21,10 @@ bool Exchange::flag(std::string_view name) const {
   return parameter != nullptr && parameter->value != "false" && parameter->value != "0";
 }
 
+std::optional<bool> Exchange::find_flag(std::string_view name) const {
+  return has_query(name) ? std::optional(flag(name)) : std::nullopt;
+}
+
 std::string_view Exchange::query(std::string_view name) const {
   const net::QueryParameter* parameter = request_.find_query(name);
   return parameter == nullptr ? std::string_view() : std::string_view(parameter->value);

@@ -11,6 +11,7 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
+#include <optional>
 
 #include "domain/auth/audit_record.h"
 #include "domain/auth/authorize.h"
@@ -32,6 +33,7 @@ class Exchange {
 
   // Present without value, `true`, `1` = on; `false`, `0` and absent = off.
   bool flag(std::string_view name) const;
+  std::optional<bool> find_flag(std::string_view name) const;  // Nullopt if it is absent.
   std::string_view query(std::string_view name) const;  // "" when absent.
   bool has_query(std::string_view name) const { return request_.find_query(name) != nullptr; }
   void add_query(net::QueryParameter parameter) { request_.query.push_back(std::move(parameter)); }

@@ -23,7 +23,6 @@
 namespace dkron::api {
 namespace {
 
-constexpr Duration kTimeToOpenIncident = seconds(15);  // Also across a failover.
 
 std::optional<std::string> find_secret_obstacle(const Services& services, const model::Job& job) {
   if (services.vault == nullptr) return std::nullopt;
@@ -39,15 +38,16 @@ void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now
   if (job.revision != job.schedule_revision || job.next.is_zero() || job.next > asked_at) return;
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields) return;
+  const char* steps_flag = job.dependent_jobs.empty() ? "" : " --include-dependents";
   Instant next = job.next;
   // With `decided_until`, a next time equal to the last one only tells the leader to compute it.
   if (next < job.last_instant || (next == job.last_instant && job.decided_until.is_zero())) {
     const Instant last = cron::newest_due(*schedule, next, job.last_instant);
     notices->push_back(fmt::format(
         "the shorter jitter skips its times from {} to {}, because they are no longer after the "
-        "last one that was due; run them with: dkron job backfill {} --from {} --to {}",
+        "last one that was due; run them with: dkron job backfill {} --from {} --to {}{}",
         format_rfc3339(next), format_rfc3339(last), job.name,
-        format_rfc3339(next - schedule->delay()), format_rfc3339(last - schedule->delay())));
+        format_rfc3339(next - schedule->delay()), format_rfc3339(last - schedule->delay()), steps_flag));
     next = schedule->next_after(last);
   }
   if (next.is_zero() || next > now) return;
@@ -61,9 +61,9 @@ void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now
   const std::string since = now - next > hours(23) ? " --since " + format_rfc3339(next) : "";
   notices->push_back(fmt::format(
       "{} moves its times from {} to {} into the past, where they count as missed; run them with: "
-      "dkron catch-up {}{}",
+      "dkron catch-up {}{}{}",
       job.has_calendars() || !job.on_closed.empty() ? "the edit" : "the shorter jitter",
-      format_rfc3339(next), format_rfc3339(last->last), job.name, since));
+      format_rfc3339(next), format_rfc3339(last->last), job.name, since, steps_flag));
 }
 
 std::optional<std::string> find_gap_notice(const model::Job& job, Instant now) {
@@ -181,11 +181,6 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
       notices.push_back("notify names the destination " + name +
                         ", which does not exist; add it with: dkron notify add " + name + " URL");
   }
-  if (stored.delete_after > Duration(0) && stored.delete_after < kTimeToOpenIncident &&
-      services.samples != nullptr && !services.samples->router()->stored().empty())
-    notices.push_back(
-        "if it fails, delete_after can delete the job before its incident is opened; use " +
-        format_duration(kTimeToOpenIncident) + " or more");
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {
     if ((size_bytes += notice.size()) > kWarningLimitBytes) break;

@@ -17,15 +17,15 @@ void log_failed_extension(const std::string& name, const Error& error) {
 
 std::vector<state::CalendarChange> plan_extensions(const store::Reader& reader, Instant now) {
   std::vector<state::CalendarChange> changes;
-  const auto visited =
-      state::visit_calendars(reader, [&](const std::string& name, const store::Calendar& stored) {
-        const auto recurrence = state::get_recurrence(stored);
-        if (!recurrence || !model::needs_extension(*recurrence, now)) return;
-        auto extended = model::extend_calendar(state::get_days(stored), *recurrence, now);
-        if (!extended) return log_failed_extension(name, extended.error());
-        changes.push_back({name, std::move(extended->days), state::kCalendarExtension,
-                           std::move(extended->recurrence), stored.revision()});
-      });
+  const auto visited = state::visit_calendars(reader, [&](const std::string& name,
+                                                          const store::Calendar& stored) {
+    const auto recurrence = state::get_recurrence(stored);
+    if (!recurrence || !model::needs_extension(*recurrence, now)) return;
+    auto extended = model::extend_calendar(state::get_days(stored), *recurrence, now);
+    if (!extended) return log_failed_extension(name, extended.error());
+    changes.push_back({name, std::move(extended->days), state::kCalendarExtension,
+                       std::move(extended->recurrence), stored.revision(), stored.is_complete()});
+  });
   if (!visited) log_failed_extension("", visited.error());
   return changes;
 }

@@ -298,7 +298,8 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
     command.set_has_limited_node(
         runner::has_limited_node(services_.runner.nodes, command.targets()));
   }
-  command.set_respect_concurrency(request.respect_concurrency);
+  command.set_respect_concurrency(request.respect_concurrency.value_or(false));
+  command.set_has_default_concurrency(!request.respect_concurrency.has_value());
   model::set_inputs(request.inputs, &command);
   command.set_repeats(request.repeats);
   command.set_refuses_duplicate(request.refuses_duplicate);

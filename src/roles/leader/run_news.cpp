@@ -123,8 +123,9 @@ void RunNews::on_change(const state::AttemptFinished& change) {
 
 void RunNews::tell(std::uint64_t uid, notify::Report report) {
   // The job can be deleted before the lane gets to it.
+  const state::JobFlags flags = index_.flags_of(uid);
   const std::shared_ptr<const store::Reader> snapshot =
-      index_.flags_of(uid).has_delete_after ? store_.snapshot() : nullptr;
+      flags.has_delete_after || flags.may_be_spent ? store_.snapshot() : nullptr;
   report.base_url = notify::base_url_of(router_.settings());
   report.reporting_node = node_name_;
   const std::size_t size_bytes = report.execution.output.size();

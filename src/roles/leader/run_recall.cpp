@@ -156,15 +156,17 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
     if (!services_.runner.index.find(run.key.uid, &job)) continue;
     // The number of a job that was lost may have been given to another.
     if (run.job != checksum64(job.name)) continue;
-    if (run.scheduled_at > job.last_instant) {
+    // A step is given the time of its pipeline run, which is no scheduled time of its own job.
+    const bool has_time = !run.scheduled_at.is_zero() &&
+                          (!job.has_parent || run.origin.cause != model::RunOrigin::Cause::Parent);
+    if (has_time && run.scheduled_at > job.last_instant) {
       Instant& until = decided_.jobs[job.uid];
       until = std::max(until, run.scheduled_at);
     }
     store::RecallRunCommand& command = found_[{run.key.group, job.uid}];
     command.set_uid(job.uid);
     command.set_group(run.key.group);
-    if (!run.scheduled_at.is_zero())
-      model::set_time(command.mutable_scheduled_at(), run.scheduled_at);
+    if (has_time) model::set_time(command.mutable_scheduled_at(), run.scheduled_at);
     if (command.cause() == 0) command.set_cause(static_cast<std::uint32_t>(run.origin.cause));
     if (run.origin.root_uid != 0) {
       command.mutable_root()->set_uid(run.origin.root_uid);

@@ -91,7 +91,7 @@ void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets
   order.fence = attempt.fence;
   order.origin = attempt.origin;
   order.start_by = start_by;
-  order.scheduled_at = attempt.scheduled_at;
+  order.scheduled_at = attempt.given_time();
   order.journal = attempt.journal;
   order.started_at = attempt.started_at;
   order.inputs = attempt.inputs;

@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "core/state/calendars/calendars.h"
 #include "core/state/command_table.h"
 #include "extensions/executor/file_settings.h"
 
@@ -11,8 +12,12 @@ namespace {
 state::Requirement requirement_of_request(const state::Request& request,
                                           state::ClusterVersion committed) {
   if (committed >= state::kMaxClusterVersion) return {};
-  if (const auto* write = std::get_if<state::Write>(&request))
+  if (const auto* write = std::get_if<state::Write>(&request)) {
+    store::SetCalendarCommand set;
+    if (write->kind == state::Kind::SetCalendar && set.ParseFromString(write->payload))
+      return state::requirement_of_calendar(set.calendar().is_complete());
     return state::requirement_of(write->kind);
+  }
   if (const auto* restore = std::get_if<state::RestoreSnapshot>(&request))
     return state::requirement_of(restore->step);
   if (const auto* save = std::get_if<state::SaveJob>(&request))

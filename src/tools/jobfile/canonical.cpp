@@ -112,6 +112,8 @@ codec::Node canonical_calendar(const std::string& name, const model::Calendar& c
     dates.children.push_back(make_text("", std::move(text)));
   codec::Node map{.kind = codec::ValueKind::Map,
                   .children = {make_text("kind", "calendar"), make_text("name", name), dates}};
+  if (calendar.is_complete)
+    map.children.push_back(tree_of_json(codec::JsonValue("true"), "complete"));
   if (!calendar.recurrence) return map;
   std::string events = calendar.recurrence->events;
   std::erase(events, '\r');
@@ -133,14 +135,18 @@ std::string job_request_body(const model::Job& job) {
 
 std::string calendar_request_body(const model::Calendar& calendar) {
   auto json = JsonWriter::object();
-  model::write_calendar_fields(json, calendar.days, calendar.recurrence);
+  model::write_calendar_fields(json, calendar.days, calendar.recurrence, calendar.is_complete);
   return json.take();
 }
 
-std::string pool_request_body(const store::Pool& pool) {
+std::string pool_request_body(const store::Pool& pool, const std::optional<store::Pool>& before) {
   auto json = JsonWriter::object();
   json.field("name", pool.name());
+  if (before && before->max_running() != 0 && pool.max_running() == 0)
+    json.field("max_running", state::kUnlimited);
   json.field_if_set("max_running", pool.max_running());
+  if (before && before->max_starts_per_second() != 0 && pool.max_starts_per_second() == 0)
+    json.field("max_starts_per_second", state::kUnlimited);
   if (pool.max_starts_per_second() != 0)
     json.field("max_starts_per_second", RawJson{state::start_rate_text(pool)});
   if (const Duration wait = state::max_wait_of(pool); wait != state::kDefaultMaxWait)

@@ -5,6 +5,7 @@
 // Pure functions, thread-safe.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,7 +38,9 @@ std::vector<std::string> date_texts(const cron::Days& days);
 // which a server keeps when it creates the job.
 std::string job_request_body(const model::Job& job);
 std::string calendar_request_body(const model::Calendar& calendar);
-std::string pool_request_body(const store::Pool& pool);
+// It removes the limits that only `before` has.
+std::string pool_request_body(const store::Pool& pool,
+                              const std::optional<store::Pool>& before = {});
 
 struct FileEntry {
   codec::Node definition;

@@ -212,8 +212,11 @@ void DefinitionReader::add_pool(const Source& source, const std::string& name,
     field.kind = codec::ValueKind::Number;
     field.text = fmt::format("{}", *number);
   }
-  auto pool = state::parse_pool(name, to_compact_json(limits));
+  const std::string json = to_compact_json(limits);
+  auto pool = state::parse_pool(name, json);
   if (!pool) return add_error(where, pool.error().message);
+  if (const auto checked = state::check_removed_limits(name, json, nullptr); !checked)
+    return add_error(where, checked.error().message);
   if (find_field(&limits, "pause") != nullptr)
     add_warnings(where, {"pause is ignored; use `dkron pool pause`"});
   result_.pools.push_back({source, std::move(*pool)});

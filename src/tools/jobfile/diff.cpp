@@ -178,7 +178,9 @@ std::string describe_step(const DestinationStep& step) {
 
 std::string describe_step(const CalendarStep& step) {
   if (step.action == Action::Keep) return "";
-  const std::string dates = describe_dates('+', step.added) + describe_dates('-', step.removed);
+  std::string dates = describe_dates('+', step.added) + describe_dates('-', step.removed);
+  if (step.was_complete != step.after.is_complete)
+    dates += step.was_complete ? "  - complete: true\n" : "  + complete: true\n";
   return step_heading(step.action, "calendar", step.name, step.file) +
          (dates.empty() && step.action == Action::Update ? "  ~ recurrence\n" : dates);
 }

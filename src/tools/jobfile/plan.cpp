@@ -73,7 +73,9 @@ CalendarStep compare_calendar(const CalendarDefinition& wanted,
                               : cron::Days();
   step.added = after.days.without(stored->days).without(past);
   step.removed = stored->days.without(after.days).without(past);
+  step.was_complete = stored->is_complete;
   const bool is_same = step.added.ranges().empty() && step.removed.ranges().empty() &&
+                       after.is_complete == stored->is_complete &&
                        recurring_events(after) == recurring_events(*stored);
   step.action = is_same ? Action::Keep : Action::Update;
   return step;

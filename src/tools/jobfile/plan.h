@@ -75,6 +75,7 @@ struct CalendarStep {
   cron::Days removed{};
   model::Calendar after{};
   bool is_unreadable = false;  // It may exist, and may be the same.
+  bool was_complete = false;
 };
 
 struct PoolStep {

@@ -61,6 +61,8 @@ constexpr std::string_view kSchemaWithoutFields = R"json(
           "items": {"type": "string",
             "pattern": "^\\d{4}-\\d\\d-\\d\\d( *\\.\\. *\\d{4}-\\d\\d-\\d\\d)?$"}
         },
+        "complete": {"description": "The list is meant to end, so its end needs no attention.",
+          "type": "boolean"},
         "recurrence": {
           "type": ["object", "null"],
           "required": ["events"],
@@ -81,10 +83,10 @@ constexpr std::string_view kSchemaWithoutFields = R"json(
         "$schema": {"type": "string"},
         "kind": {"enum": ["pool", "Pool"]},
         "name": {"$ref": "#/definitions/name"},
-        "max_running": {"description": "Attempts that may run at once; 0 for no limit.",
-          "type": "integer", "minimum": 0, "maximum": 1000000},
-        "max_starts_per_second": {"description": "From 0.01, or 0 for no limit.",
-          "type": "number", "minimum": 0, "maximum": 100000},
+        "max_running": {"description": "Attempts that may run at once.",
+          "anyOf": [{"type": "integer", "minimum": 1, "maximum": 1000000}, {"enum": ["unlimited"]}]},
+        "max_starts_per_second": {"description": "Attempts that may start per second.",
+          "anyOf": [{"type": "number", "minimum": 0.01, "maximum": 100000}, {"enum": ["unlimited"]}]},
         "max_wait": {"description": "How long a run may wait for a slot. The default is 1h.",
           "$ref": "#/definitions/duration"}
       }

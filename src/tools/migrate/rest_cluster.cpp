@@ -87,7 +87,7 @@ std::string definition_json(model::Job job) {
   job.held_since = job.held_until = Instant();
   job.dependent_jobs.clear();
   job.needed_by.clear();
-  job.waiting_times = job.ignored_http_status = 0;
+  job.waiting_times = 0;
   return model::to_json(job);
 }
 

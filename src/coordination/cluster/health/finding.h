@@ -141,6 +141,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Run `dkron scheduler resume` to start scheduled runs again"},
     {"pools_paused", Severity::Warning, "Pools are paused",
      "Run `dkron pool resume NAME` to start their runs again"},
+    {"calendars_ending", Severity::Warning, "Calendars are running out",
+     "Add further days with `dkron calendar set NAME FILE`, with --complete if none will follow"},
     {"pipelines_failed", Severity::Warning, "Pipeline runs did not succeed",
      "`dkron status` names the step of each, and the command that finishes it"},
     {"deadlines_at_risk", Severity::Warning, "Deadlines are at risk",

@@ -36,7 +36,7 @@ std::vector<StoredSample> stored_samples() {
        "consecutive_failures disabled_reason success_deadline is_success_overdue recalled_until "
        "recalled_at erased_group sticky_nodes blocked_by blocked_run pipeline_runs released_at "
        "decided_until queued_at owed settled_run settled_missed disabled_from last_gap "
-       "waits_for_node "
+       "waits_for_node has_hung_run spent_version "
        "deadline_status needed_by waiting_times ignored_http_status pipelines hold.by hold.since"},
       {"i/a", "Pool", "name: 'a'", "jobs changed_at changed_by resumed_at pause.by pause.since"},
       {"c/a", "Calendar", "", "revision jobs changed_at changed_by recurrence.expanded_until"},
@@ -61,7 +61,7 @@ std::vector<StoredSample> stored_samples() {
 constexpr std::string_view kUncomparedRows =
     "m/drills m/tenures m/run-reports m/run-reports/ y/counters y/d/ y/g/ y/l/ y/o/ y/t/ y/u/ "
     "a/ b/ d/ e/ f/ g/ h/ k/ l/ n/ o/ p/ q/ r/ t/ u/ v/!usage w/ x/ y/index y/p/ y/r/ y/s/ "
-    "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ y/due/ y/job-count y/w/ y/wc/ "
+    "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ y/due/ y/job-count y/w/ y/wc/ y/x/ "
     "m/applied m/audit m/audit/ m/deleted-runs/ m/deleted-until m/fenced m/recoveries m/restore "
     "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings y/outages "
     "m/alerts/";

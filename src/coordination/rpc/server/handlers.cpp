@@ -276,7 +276,8 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
   if (!request) return;
   state::RunJob start{request->job_name()};
   start.wait = call->metadata(kWaitKey) == "true";
-  start.respect_concurrency = call->metadata(kRespectConcurrencyKey) == "true";
+  if (const auto respects = call->metadata(kRespectConcurrencyKey); !respects.empty())
+    start.respect_concurrency = respects != "false";
   start.inputs = model::get_inputs(*request);
   start.repeats = request->repeats();
   start.refuses_duplicate = call->metadata(kRefuseDuplicateKey) == "true";

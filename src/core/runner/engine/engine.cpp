@@ -7,8 +7,8 @@
 #include "core/runner/backfiller.h"
 #include "core/runner/due/node_wait_watch.h"
 #include "core/runner/expiry/job_expiry.h"
+#include "core/runner/owed/hang_watch.h"
 #include "core/runner/owed/owed_watch.h"
-#include "core/runner/owed/skip_watch.h"
 #include "core/runner/success_watch.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "lib/base/assert.h"
@@ -23,7 +23,7 @@ struct Engine::Watches {
         deadlines(services, options.deadlines, [this] { expiry.check_unfinished(); }),
         expiry(services, options.watches),
         owed(services, groups, options.watches),
-        skips(services),
+        hangs(services),
         node_waits(services) {}
 
   Backfiller backfiller;
@@ -31,7 +31,7 @@ struct Engine::Watches {
   DeadlineWatch deadlines;
   JobExpiry expiry;
   OwedWatch owed;
-  SkipWatch skips;
+  HangWatch hangs;
   NodeWaitWatch node_waits;
 };
 
@@ -123,7 +123,7 @@ void Engine::notify_runner_and_watches(const state::Change& change) {
     state::notify(watches_->deadlines, kind);
     state::notify(watches_->expiry, kind);
     state::notify(watches_->owed, kind);
-    state::notify(watches_->skips, kind);
+    state::notify(watches_->hangs, kind);
     state::notify(watches_->node_waits, kind);
   };
   std::visit(notify_all, change);
@@ -135,6 +135,7 @@ void Engine::on_job_loaded(const state::JobChanged& job) {
   watches_->success.on_change(job);
   watches_->deadlines.on_change(job);
   watches_->expiry.on_change(job);
+  watches_->hangs.on_change(job);
   watches_->node_waits.on_change(job);
   watches_->owed.on_job_loaded(job.summary);
 }

@@ -10,6 +10,9 @@
 #include "core/runner/expiry/interruptions.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/deadlines/deadline_rows.h"
+#include "core/state/definitions/job_facts.h"
+#include "core/state/definitions/job_rows.h"
+#include "core/state/features.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -63,6 +66,29 @@ Result<bool> is_work_done(const store::Reader& reader, const model::Job& job) {
          model::get_time(outcome->recorded_at()) < job.last_success;
 }
 
+// Work that is owed, or that has yet to start.
+Result<bool> has_work_left(const store::Reader& reader, const store::JobState& job,
+                           const std::optional<store::Backfill>& backfill) {
+  if (job.is_queued() || job.waiting_times() > 0 ||
+      (backfill && backfill->status() == store::Backfill::RUNNING))
+    return true;
+  if (job.has_owed()) {
+    DK_ASSIGN(const auto cluster, state::read_cluster(reader));
+    if (state::cluster_version_of(cluster) >= state::kSafeDefaultsVersion) return true;
+  }
+  return state::has_rows(reader, store::keys::follow_up(job.uid(), INT64_MIN),
+                         store::keys::follow_up(job.uid(), INT64_MAX));
+}
+
+Result<Instant> find_end_of_spent_job(const store::Reader& reader, const store::JobState& job,
+                                      Instant now) {
+  constexpr Duration kRecheckAfter = minutes(1);  // The end of a backfill need not change the job.
+  if (job.open_groups() > 0 || job.has_owed()) return Instant();
+  DK_ASSIGN(const auto backfill, state::find_backfill(reader, job.uid()));
+  DK_ASSIGN(const bool has_work, has_work_left(reader, job, backfill));
+  return has_work ? now + kRecheckAfter : now;
+}
+
 Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job& job,
                                   const TimeZone& zone, Instant now) {
   namespace keys = store::keys;
@@ -75,12 +101,9 @@ Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job&
   if (!end) return std::nullopt;
 
   DK_ASSIGN(const auto row, state::read_message<store::JobState>(reader, keys::state(job.uid)));
-  DK_ASSIGN(const bool has_follow_up, state::has_rows(reader, keys::follow_up(job.uid, INT64_MIN),
-                                                      keys::follow_up(job.uid, INT64_MAX)));
   DK_ASSIGN(const auto backfill, state::find_backfill(reader, job.uid));
-  if (row.is_queued() || row.waiting_times() > 0 || has_follow_up ||
-      (backfill && backfill->status() == store::Backfill::RUNNING))
-    return std::nullopt;
+  DK_ASSIGN(const bool has_work, has_work_left(reader, row, backfill));
+  if (has_work) return std::nullopt;
 
   Instant last =
       std::max({*end, job.last_success, job.last_error, model::get_time(row.released_at())});
@@ -112,10 +135,13 @@ Result<IdleSince> find_family_idle_since(const store::Reader& reader, const mode
 Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t uid,
                                    const TimeZone& server_zone, Instant leading_since,
                                    Instant now) {
-  DK_ASSIGN(const auto job, state::find_job(reader, uid));
-  if (!job || job->delete_after <= Duration(0) || !job->dependent_jobs.empty() ||
-      !job->needed_by.empty())
+  DK_ASSIGN(const auto rows, state::find_job_rows(reader, uid));
+  if (!rows || !rows->state.dependent_jobs().empty() || !rows->state.needed_by().empty())
     return Instant();
+  if (state::is_spent(rows->definition, rows->state))
+    return find_end_of_spent_job(reader, rows->state, now);
+  DK_ASSIGN(const auto job, state::find_job(reader, uid));
+  if (!job || job->delete_after <= Duration(0)) return Instant();
   const bool is_scheduled = !job->next.is_zero() && job->next <= job->expires_at;
   if (is_scheduled || (job->disabled && job->disabled_reason.empty())) return Instant();
   DK_ASSIGN(const IdleSince since, find_family_idle_since(reader, *job, server_zone, now));

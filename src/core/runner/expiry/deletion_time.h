@@ -1,4 +1,5 @@
-// When a job's delete_after deletes it. Reads the disk: worker threads only.
+// When a job is deleted automatically: after its delete_after, or as a spent ephemeral job.
+// Reads the disk: worker threads only.
 #pragma once
 
 #include <cstdint>

@@ -46,8 +46,8 @@ void JobExpiry::check_unfinished() {
 }
 
 void JobExpiry::watch(const state::JobSummary& job) {
-  if (!job.has_delete_after || job.is_running) return;
-  if (!job.next.is_zero() && !job.has_expiry) return;
+  const bool may_expire = job.has_delete_after && (job.next.is_zero() || job.has_expiry);
+  if (job.is_running || !(may_expire || (job.may_be_spent && !job.owes))) return;
   checks_.push({0, job.uid, job.version});
   if (!is_checking_) schedule_check();
 }
@@ -135,7 +135,7 @@ void JobExpiry::delete_due(const Checked& checked, Instant now) {
   for (const Check& check : checked.unfinished)
     has_changed_ ? checks_.push(check) : unfinished_.push_back(check);
   std::vector<raft::Command> commands;
-  std::vector<std::string> names;
+  std::vector<std::pair<std::string, bool>> names;  // With whether the job is spent.
   state::JobSummary job;
   for (Check check : checked.finished) {
     if (check.due_ns <= now.unix_nanos() && services_.index.find(check.uid, &job)) {
@@ -143,9 +143,10 @@ void JobExpiry::delete_due(const Checked& checked, Instant now) {
       command.set_name(job.name);
       command.set_expected_uid(check.uid);
       command.set_expected_version(check.version);
+      const char* cause = job.may_be_spent ? "ephemeral" : "delete_after";
       commands.push_back(
-          state::with_author(state::make_command(state::Kind::DeleteJob, command), "delete_after"));
-      names.push_back(job.name);
+          state::with_author(state::make_command(state::Kind::DeleteJob, command), cause));
+      names.emplace_back(job.name, static_cast<bool>(job.may_be_spent));
       check.due_ns = (now + kRetryPause).unix_nanos();  // In case the deletion fails.
     }
     checks_.push(check);
@@ -154,8 +155,11 @@ void JobExpiry::delete_due(const Checked& checked, Instant now) {
   term_.propose(
       std::move(commands), [this, names](const Result<std::vector<raft::Outcome>>& outcomes) {
         for (std::size_t i = 0; outcomes && i < outcomes->size(); ++i) {
-          if ((*outcomes)[i].code == ErrorCode::Ok)
-            log::info("job: Deleted the job because of its delete_after", {{"job", names[i]}});
+          if ((*outcomes)[i].code != ErrorCode::Ok) continue;
+          const auto& [name, is_spent] = names[i];
+          log::info(is_spent ? "job: Deleted the ephemeral job, which owes nothing any more"
+                             : "job: Deleted the job because of its delete_after",
+                    {{"job", name}});
         }
         continue_after(outcomes ? pace_.batch_pause() : kRetryPause);
       });

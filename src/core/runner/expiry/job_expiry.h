@@ -1,4 +1,5 @@
-// JobExpiry: deletes jobs when their delete_after has passed; the leader only. Main loop's thread.
+// JobExpiry: deletes jobs when their delete_after has passed, and ephemeral jobs that were kept for
+// owed work; the leader only. Main loop's thread.
 //
 // It keeps 24 bytes for each such job that may have finished, and nothing for other jobs. A job
 // that changes between the check and the deletion stays. Nothing is deleted during a scheduler

@@ -483,6 +483,7 @@ TEST_F(ClosingOwed, a_timer_owes_its_own_time_and_is_then_deleted_without_a_debt
   finish_owed();
   EXPECT_EQ(dispatched().back(), 10);
   end("a");
+  pass_until(20);
   EXPECT_EQ(published<state::JobDeleted>().at(0).owed_times, 0U);
 }
 

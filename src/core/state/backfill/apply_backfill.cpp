@@ -176,6 +176,7 @@ Result<void> prepare_start_backfill(const PrepareContext& context,
             " already has a backfill in progress; wait for it, or run `dkron job backfill " +
             command->name() + " --cancel`");
   }
+  if (command->is_scope_open()) DK_TRY(check_backfill_has_no_steps(*job));
   DK_ASSIGN(const auto plan, plan_backfill(context.reader, *job, command->request(),
                                            context.server_zone, context.now));
   if (plan.times.empty()) return invalid(why_nothing_to_run(*command, plan));

@@ -234,9 +234,6 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
     DK_TRY(keep_missed_times(reader, job, request.include_may_have_run(), &plan));
   }
   warn_about_period(job, &plan);
-  if (!job.dependent_jobs.empty() && !request.include_dependents())
-    plan.warnings.emplace_back(
-        "a backfill does not trigger the jobs that depend on this one, unless it includes them");
   if (!job.needs.empty())
     plan.warnings.emplace_back(
         "each time waits for the jobs that this one needs, and is skipped after max_wait");
@@ -245,6 +242,13 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
                             ", so the backfill runs one time after another");
   }
   return plan;
+}
+
+Result<void> check_backfill_has_no_steps(const model::Job& job) {
+  if (job.dependent_jobs.empty()) return {};
+  return invalid("job " + job.name +
+                 " has dependent jobs. Add --include-dependents to run them for each time too, or "
+                 "--job-only to leave them out (include_dependents: true or false in the API)");
 }
 
 }  // namespace dkron::state

@@ -29,6 +29,9 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
                                    const store::BackfillRequest& request,
                                    const TimeZone& server_zone, Instant now);
 
+// For a request that does not say whether to include dependent jobs.
+Result<void> check_backfill_has_no_steps(const model::Job& job);
+
 // What runs, replays, backfills and run reports have done for each time that they know.
 Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid);
 

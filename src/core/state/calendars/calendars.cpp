@@ -1,12 +1,15 @@
 #include "core/state/calendars/calendars.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/state/views.h"
 #include "domain/model/calendars/moved_times.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
+#include "core/state/features.h"
+#include "domain/model/calendars/dates.h"
 
 namespace dkron::state {
 
@@ -31,6 +34,7 @@ void set_contents(const CalendarChange& change, store::Calendar* calendar) {
     added->set_last(range.last);
   }
   calendar->set_revision(change.only_if_revision);
+  calendar->set_is_complete(change.is_complete);
   if (!change.recurrence) return;
   calendar->mutable_recurrence()->set_events(change.recurrence->events);
   calendar->mutable_recurrence()->set_timezone(change.recurrence->timezone);
@@ -94,6 +98,35 @@ std::optional<model::Recurrence> get_recurrence(const store::Calendar& calendar)
   if (!calendar.has_recurrence()) return std::nullopt;
   const auto& stored = calendar.recurrence();
   return model::Recurrence{stored.events(), stored.timezone(), stored.expanded_until()};
+}
+
+Result<std::vector<EndingCalendar>> list_ending_calendars(const store::Reader& reader,
+                                                          Instant now) {
+  std::vector<EndingCalendar> ending;
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (cluster_version_of(cluster) < kSafeDefaultsVersion) return ending;
+  const std::int32_t horizon = model::day_of_second(now.unix_seconds()) + kCalendarNoticeDays;
+  DK_TRY(visit_calendars(reader, [&](const std::string& name, const store::Calendar& calendar) {
+    if (calendar.jobs() == 0 || calendar.has_recurrence() || calendar.is_complete()) return;
+    if (calendar.days().empty()) return ending.push_back({name, std::nullopt});
+    const std::int32_t last_day = calendar.days().rbegin()->last();
+    if (last_day <= horizon) ending.push_back({name, last_day});
+  }));
+  return ending;
+}
+
+std::string describe_ending_calendars(const std::vector<EndingCalendar>& calendars, Instant now) {
+  constexpr std::size_t kCalendarsShown = 5;
+  const std::int32_t today = model::day_of_second(now.unix_seconds());
+  std::string text;
+  for (const auto& [name, last_day] : calendars | std::views::take(kCalendarsShown)) {
+    text += (text.empty() ? "calendar " : "; calendar ") + name;
+    text += !last_day ? " has no days"
+                      : (*last_day < today ? " ended on " : " ends on ") + model::date_text(*last_day);
+  }
+  if (calendars.size() > kCalendarsShown)
+    text += "; and " + std::to_string(calendars.size() - kCalendarsShown) + " more";
+  return text;
 }
 
 bool uses_calendar(const model::Job& job, const std::string& name) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/state/write.h"
 #include "domain/model/calendars/calendar.h"
@@ -14,6 +15,7 @@
 #include "lib/cron/days.h"
 #include "storage/store/store.h"
 #include "store.pb.h"
+#include "core/state/features.h"
 
 namespace dkron::state {
 
@@ -29,6 +31,7 @@ struct CalendarChange {
   std::string by{};                // For the record; see caller_text().
   std::optional<model::Recurrence> recurrence{};
   std::uint64_t only_if_revision = 0;  // 0: any.
+  bool is_complete = false;
 };
 
 Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
@@ -43,12 +46,27 @@ Result<void> visit_calendars(
 cron::Days get_days(const store::Calendar& calendar);
 std::optional<model::Recurrence> get_recurrence(const store::Calendar& calendar);
 
+struct EndingCalendar {
+  std::string name;
+  std::optional<std::int32_t> last_day;  // Nullopt: it has no days.
+};
+inline constexpr std::int32_t kCalendarNoticeDays = 30;
+// The calendars in use whose days end within that many days, or have ended, unless they recur or are
+// declared complete. None below kSafeDefaultsVersion, which the declaration needs.
+Result<std::vector<EndingCalendar>> list_ending_calendars(const store::Reader& reader, Instant now);
+// "holidays ends on 2035-12-26; open-days ended on 2034-12-29". It names only the first few.
+std::string describe_ending_calendars(const std::vector<EndingCalendar>& calendars, Instant now);
+
 bool uses_calendar(const model::Job& job, const std::string& name);
 // Sets what the job's schedule needs of its calendars, as they would be behind `change` (null: as
 // they are). One that does not exist has no days.
 Result<void> read_days(const store::Reader& reader, model::Job* job,
                        const CalendarChange* change = nullptr);
 
+// What saving a calendar needs of the cluster.
+inline Requirement requirement_of_calendar(bool is_complete) {
+  return is_complete ? Requirement{kSafeDefaultsVersion, "a complete calendar"} : Requirement{};
+}
 // The write that asks for the change.
 Write to_write(const CalendarChange& change);
 

@@ -10,9 +10,11 @@ std::string calendar_content(std::string_view value) {
   auto calendar = parse_as<store::Calendar>(value);
   // The leader keeps adding days to a recurring calendar.
   if (calendar.has_recurrence())
-    return calendar.recurrence().timezone() + '\n' + calendar.recurrence().events();
+    return calendar.recurrence().timezone() + '\n' + calendar.recurrence().events() +
+           (calendar.is_complete() ? "\ncomplete" : "");
   store::Calendar days;
   days.mutable_days()->Swap(calendar.mutable_days());
+  days.set_is_complete(calendar.is_complete());
   return to_row_bytes(days);
 }
 
@@ -23,7 +25,7 @@ std::string calendar_summary(std::string_view value) {
 Write copy_calendar(std::string_view name, std::string_view value) {
   const auto calendar = parse_as<store::Calendar>(value);
   return to_write(CalendarChange{std::string(name), get_days(calendar), calendar.changed_by(),
-                                 get_recurrence(calendar)});
+                                 get_recurrence(calendar), 0, calendar.is_complete()});
 }
 
 Result<void> check_calendar_users(InvariantCheck& check) {

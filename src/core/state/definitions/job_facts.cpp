@@ -58,6 +58,7 @@ JobFacts facts_of(const store::JobDefinition& definition, const store::JobState&
                  .has_active_backfill = state.pipelines().active_backfills() > 0};
   if (definition.has_starts_at()) facts.starts_at = model::get_time(definition.starts_at());
   if (definition.has_expires_at()) facts.expires_at = model::get_time(definition.expires_at());
+  if (is_spent(definition, state)) facts.expires_at = Instant::from_unix(0);
   if (state.hold().has_until()) facts.held_until = model::get_time(state.hold().until());
   if (state.has_recalled_until()) facts.recalled_until = model::get_time(state.recalled_until());
   add_deadline(definition, &facts);
@@ -73,6 +74,11 @@ Concurrency concurrency_of(const store::JobDefinition& definition) {
 
 bool counts_by_node(const store::JobDefinition& definition) {
   return definition.concurrency_scope() == "node";
+}
+
+bool is_spent(const store::JobDefinition& definition, const store::JobState& state) {
+  return state.has_spent_version() && definition.ephemeral() &&
+         model::get_time(state.spent_version()) == model::get_time(definition.changed_at());
 }
 
 bool is_at_active_limit(const store::JobDefinition& definition, const store::JobState& state) {

@@ -40,6 +40,9 @@ struct JobFacts {
 JobFacts facts_of(const store::JobDefinition& definition, const store::JobState& state);
 Concurrency concurrency_of(const store::JobDefinition& definition);
 bool counts_by_node(const store::JobDefinition& definition);
+// Whether the job is ephemeral and has succeeded. It is kept only for the work that it owes, and
+// its schedule starts nothing.
+bool is_spent(const store::JobDefinition& definition, const store::JobState& state);
 // Whether max_active_runs allows no further run. A job without children counts its own runs.
 bool is_at_active_limit(const store::JobDefinition& definition, const store::JobState& state);
 

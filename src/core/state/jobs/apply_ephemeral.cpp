@@ -1,11 +1,13 @@
 // Deleting an `ephemeral` job when its run has succeeded.
+//
+// A job that owes work is only marked as spent. runner::JobExpiry deletes it when it owes nothing.
 #include <memory>
 #include <utility>
 #include <variant>
 
 #include "core/state/history/run_index.h"
 #include "core/state/jobs/rules.h"
-#include "core/state/owed/owed_rows.h"
+#include "core/state/owed/owed_list.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -30,7 +32,14 @@ Result<void> attach_job_to_results(Txn& txn, const EndedRun& ended) {
   return {};
 }
 
-// The job is gone before its success could close the entry, which would then count as lost work.
+// It follows the hooks that close the entries which this success settles.
+Result<void> mark_as_spent(OwedList& list) {
+  *list.edit_state().mutable_spent_version() = list.job().definition.changed_at();
+  return {};
+}
+
+// Below kSafeDefaultsVersion, the job is gone before its success could close the entry, which would
+// then count as lost work.
 Result<void> discount_settled_entry(Txn& txn, const EndedRun& ended) {
   if (!ended.state.has_owed()) return {};
   const std::uint64_t uid = ended.state.uid();
@@ -59,10 +68,14 @@ Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended) {
   if (ended.state.dependent_jobs_size() > 0 || ended.state.open_groups() > 0 ||
       ended.had_queued_run || !ended.state.needed_by().empty() || ended.state.waiting_times() > 0)
     return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kSafeDefaultsVersion && ended.state.has_owed())
+    return OwedList::edit_later(txn, ended.state.uid(), mark_as_spent);
   // A user has asked to finish further times.
   if (ended.state.owed().requested() > (ended.run.finishes_owed() ? 1U : 0U)) return {};
   DK_TRY(attach_job_to_results(txn, ended));
   DK_TRY(discount_settled_entry(txn, ended));
+  DK_TRY(remember_finished_job(txn, ended.definition, ended.state));
   return erase_job(txn, ended.definition);
 }
 

@@ -131,6 +131,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
       DK_TRY(mark_runs_outdated(txn, state));
     }
   } else {
+    DK_TRY_RULE(refuse_finished_job(txn, command));
     cluster_state.set_last_uid(cluster_state.last_uid() + 1);
     txn.put(keys::kCluster, cluster_state);
     definition.set_uid(cluster_state.last_uid());
@@ -207,6 +208,8 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
                                            "remove it from the needs of the jobs in its needed_by, "
                                            "or ask an administrator if they are hidden");
   }
+  // Only an automatic deletion names a version.
+  if (command.expected_version() != 0) DK_TRY(remember_finished_job(txn, definition, found->state));
   DK_TRY(end_deleted_steps(txn, found->state));
   DK_ASSIGN(const auto running, list_deleted_runs(txn, *found));
   DK_TRY(erase_job(txn, definition));

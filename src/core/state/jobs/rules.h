@@ -54,4 +54,13 @@ Result<void> add_missing_executions(Txn& txn, const store::Reader& snapshot,
 // apply_transaction.cpp
 Result<Outcome> apply_transaction(Txn& txn, const store::TransactionCommand& command);
 
+// finished_jobs.cpp
+// For a job that is about to be deleted automatically.
+Result<void> remember_finished_job(Txn& txn, const store::JobDefinition& job,
+                                   const store::JobState& state);
+// For a command that creates a job.
+Result<Outcome> refuse_finished_job(Txn& txn, const store::SetJobCommand& command);
+Result<Outcome> apply_forget_finished_jobs(Txn& txn,
+                                           const store::ForgetFinishedJobsCommand& command);
+
 }  // namespace dkron::state

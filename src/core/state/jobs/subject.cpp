@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/state/definitions/job_versions.h"
+#include "core/state/jobs/finished_jobs.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
@@ -47,6 +48,7 @@ bool adapt_job_state(RestoredRow* row) {
   state.clear_open_groups();  // The restore records every open run as lost.
   if (row->version >= 9) stop_waiting(&state);
   state.clear_waiting_times();
+  state.clear_has_hung_run();
   if (state.has_owed()) {  // Each of its entries may have been finished since the snapshot.
     store::JobState::Owed& owed = *state.mutable_owed();
     owed.set_uncertain_times(owed.uncertain_times() + owed.failed_times() + owed.missed_times());
@@ -129,6 +131,9 @@ Subject jobs_subject() {
       command_row<apply_restore_objects, prepare_restore_objects>(
           Kind::RestoreObjects, "RestoreObjects", kPartialRestoreVersion, Origin::User,
           [](auto& teller, auto& c) { return describe_restored(teller, c); }),
+      command_row<apply_forget_finished_jobs>(
+          Kind::ForgetFinishedJobs, "ForgetFinishedJobs", kSafeDefaultsVersion, Origin::Cluster,
+          [](auto&, auto&) { return "finished one-off jobs forgotten"; }),
   };
   subject.rows = {
       {.prefix = "j/",
@@ -154,6 +159,7 @@ Subject jobs_subject() {
        .owner = Owner::Job,
        .noun = "waiting multi-parent run",
        .json_name = "runs that wait for further parents"},
+      {.prefix = kFinishedJobRows, .is_readable = is_row_of<store::FinishedJob>},
   };
   subject.hooks.run_ended = erase_ephemeral_job;
   subject.check_job = check_definition;

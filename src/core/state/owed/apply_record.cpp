@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/state/backfill/backfill_plan.h"
+#include "core/state/definitions/job_facts.h"
 #include "core/state/history/run_index.h"
 #include "core/state/owed/blocking_run.h"
 #include "core/state/owed/rules.h"
@@ -59,8 +60,13 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
   // A timer has no later run that could make up for a skip.
   if (is_timer(definition) && has_trait(entry.reason(), kOverlaps)) return true;
   const bool is_of_root = entry.pipeline_run() == 0 || entry.step() == state.name();
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  // The run of another job does not do this job's work.
+  const bool has_lost_to_other_job =
+      version >= kSafeDefaultsVersion && entry.reason() == store::LedgerRow::CONCURRENCY &&
+      !entry.blocked_by_job().empty() && concurrency_of(definition) == Concurrency::Forbid;
   if (entry.cause() == OwedEntry::MISSED && !has_trait(entry.reason(), kOwed) &&
-      (is_of_root || entry.reason() == store::LedgerRow::DISABLED)) {
+      !has_lost_to_other_job && (is_of_root || entry.reason() == store::LedgerRow::DISABLED)) {
     DK_ASSIGN(const auto blocking, find_blocking_run(list.reader(), state, entry));
     if (!blocking) return false;
     DK_ASSIGN(const bool hangs,

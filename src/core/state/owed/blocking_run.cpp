@@ -38,17 +38,15 @@ Result<Duration> last_success_length(const store::Reader& reader, const Blocking
   return length;
 }
 
+Instant start_of_blocking_run(const BlockingRun& run) {
+  return std::max(Instant::from_unix_nanos(run.id), run.started_at);
+}
+
 Result<Instant> read_hang_time(const store::Reader& reader, const BlockingRun& run) {
   constexpr Duration kLongestSuccess = hours(24 * 3'653);
   DK_ASSIGN(const Duration usual, last_success_length(reader, run));
-  return Instant::from_unix_nanos(run.id) +
+  return start_of_blocking_run(run) +
          std::max(kShortestHang, 3 * std::clamp(usual, Duration(0), kLongestSuccess));
-}
-
-// The history is read only once the first minute has passed.
-Result<Instant> find_hang_time(const store::Reader& reader, const BlockingRun& run, Instant now) {
-  const Instant earliest = Instant::from_unix_nanos(run.id) + kShortestHang;
-  return now <= earliest ? earliest : read_hang_time(reader, run);
 }
 
 // Whether the time is owed already, or a user has marked or dismissed it.
@@ -110,6 +108,12 @@ Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader
   DK_ASSIGN(const Instant own_hangs_after, read_hang_time(reader, *own));
   DK_ASSIGN(const Instant named_hangs_after, read_hang_time(reader, *named));
   return own_hangs_after < named_hangs_after ? own : named;
+}
+
+// The history is read only once the first minute has passed.
+Result<Instant> find_hang_time(const store::Reader& reader, const BlockingRun& run, Instant now) {
+  const Instant earliest = start_of_blocking_run(run) + kShortestHang;
+  return now <= earliest ? earliest : read_hang_time(reader, run);
 }
 
 Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now) {

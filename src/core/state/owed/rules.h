@@ -121,4 +121,7 @@ Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& comm
 Result<Outcome> apply_list_owed_times(Txn& txn, const store::ListOwedTimesCommand& command);
 Result<Outcome> apply_adopt_owed(Txn& txn, const store::AdoptOwedCommand& command);
 
+// hung_runs.cpp
+Result<Outcome> apply_review_runs(Txn& txn, const store::ReviewRunsCommand& command);
+
 }  // namespace dkron::state

@@ -88,6 +88,9 @@ Subject owed_subject() {
                                     [](auto& teller, auto& c) {
                                       return "owed times of " + teller.job(c.uid()) + " derived";
                                     }),
+      command_row<apply_review_runs>(
+          Kind::ReviewRuns, "ReviewRuns", kSafeDefaultsVersion, Origin::Cluster,
+          [](auto& teller, auto& c) { return "runs of " + teller.job(c.uid()) + " reviewed"; }),
   };
   subject.rows = {
       {.prefix = kOwedRows,

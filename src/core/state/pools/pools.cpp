@@ -13,7 +13,7 @@ Result<void> validate_pool(const store::Pool& pool) {
   if (pool.max_running() > 1'000'000) return invalid("max_running must be at most 1000000");
   const double rate = pool.max_starts_per_second();
   if (rate != 0 && !(rate >= 0.01 && rate <= 100'000))
-    return invalid("max_starts_per_second must be between 0.01 and 100000, or 0 for no limit");
+    return invalid("max_starts_per_second must be between 0.01 and 100000, or \"unlimited\"");
   if (max_wait_of(pool) < seconds(1) || max_wait_of(pool) > hours(7L * 24))
     return invalid("max_wait must be between 1s and 168h");
   return {};

@@ -147,7 +147,8 @@ Result<bool> import_reported(Txn& txn, const store::ReportedRun& run,
     *summary = summarize_attempts(run.uid(), state.name(), attempts);
   }
   if (!is_backfill && run.group() >= state.status_group()) {
-    set_job_status(job->definition, finished_run_of(attempts), &state);
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    set_job_status(version, job->definition, finished_run_of(attempts), &state);
     state.set_status_group(run.group());
     if (state.status() == "success") count_success(job->definition, &state);
   }

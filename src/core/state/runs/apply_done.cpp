@@ -15,6 +15,7 @@
 #include "domain/model/twin_messages.h"
 #include "lib/base/assert.h"
 #include "storage/store/keys.h"
+#include "core/state/start/rivals.h"
 
 namespace dkron::state {
 
@@ -54,6 +55,14 @@ bool is_retried(const store::JobDefinition& definition, const store::Target& tar
          ended.canceled_by().empty() &&
          model::is_retried({definition.retry_on().begin(), definition.retry_on().end()},
                            model::to_execution(ended, {}));
+}
+
+// A lost attempt may still be running, so only an explicit retry_on lets a retry overlap it.
+Result<bool> would_retry_overlap(Txn& txn, const store::JobDefinition& definition,
+                                 const store::Execution& ended) {
+  if (!ended.lost() || !excludes_others(definition) || !definition.retry_on().empty()) return false;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  return version >= kSafeDefaultsVersion;
 }
 
 // Of an attempt that was given up as lost; a later one of the same target has the last word.
@@ -184,7 +193,7 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
     state->set_status(status);
     if (version >= kHttpStatusVersion) {
       DK_ASSIGN(const auto run, read_finished_run(txn.batch(), command.uid(), command.group()));
-      set_job_status(definition, run, state);
+      set_job_status(version, definition, run, state);
     }
     if (status == "success") count_success(definition, state);
   } else if (group != nullptr && complete && speaks_for_job(*group)) {
@@ -380,7 +389,9 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
   DK_TRY(count_attempt(txn, command, *target, group, &row));
   DK_TRY(list_lost_attempt(txn, command, definition, *group, *target));
   DK_ASSIGN(const bool has_succeeded, yields_to_late_success(txn, command.uid(), row));
+  DK_ASSIGN(const bool would_overlap, would_retry_overlap(txn, definition, row));
   row.set_has_retry(target->phase() == store::Target::OPEN && !is_superseded && !has_succeeded &&
+                    !would_overlap &&
                     !group->lacks_inputs() && is_retried(definition, *target, row));
   DK_TRY(store_result(txn, command, row, state));
   target->set_success(command.success() || has_succeeded);
@@ -485,7 +496,8 @@ Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
   DK_ASSERT(state->open_groups() > 0);
   state->set_open_groups(state->open_groups() - 1);
   if (speaks_for_job(group)) {
-    set_job_status(definition, group, state);
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    set_job_status(version, definition, group, state);
     state->set_status_group(group.group());
   }
   DK_TRY(call_hooks(&Hooks::run_closed, txn,

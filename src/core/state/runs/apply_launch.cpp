@@ -93,6 +93,16 @@ Result<std::optional<store::NeedStatus>> ask_needs(Txn& txn, const RunnableJob& 
   return unmet;
 }
 
+void explain_conflict(const Verdict& verdict, Outcome* refusal) {
+  if (refusal->code != ErrorCode::Conflict ||
+      (verdict.reason != LedgerRow::CONCURRENCY && verdict.reason != LedgerRow::QUEUED))
+    return;
+  refusal->detail = ErrorDetail::ConflictingRun;
+  refusal->message +=
+      "; wait for it, or start this one anyway with --respect-concurrency=false "
+      "(respect_concurrency=false in the API)";
+}
+
 // On the first of the proposed nodes on which the run is not yet; else the target stays where it
 // is. A node knows an attempt by its number, and another target of the run may have been there
 // before.
@@ -225,7 +235,8 @@ Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command) {
   LedgerRow row;
   row.set_outcome(LedgerRow::MISSED);
   const bool is_expired =
-      definition.has_expires_at() && get_time(command.first()) > get_time(definition.expires_at());
+      is_spent(definition, state) ||
+      (definition.has_expires_at() && get_time(command.first()) > get_time(definition.expires_at()));
   row.set_reason(is_expired ? LedgerRow::EXPIRED : command.reason());
   *row.mutable_first() = command.first();
   *row.mutable_last() = command.last();
@@ -251,14 +262,21 @@ Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& comman
   const Instant time = Instant::from_unix_nanos(command.group());
   const Instant now = command.has_now() ? get_time(command.now()) : time;
   NewRun run = new_run(command, {RunKind::Manual, time, now}, store::OpenGroup::MANUAL);
-  run.request.ignores_rivals = !command.respect_concurrency();
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  const bool has_safe_defaults = version >= kSafeDefaultsVersion;
+  run.request.ignores_rivals =
+      !command.respect_concurrency() && !(command.has_default_concurrency() && has_safe_defaults);
   run.others = others_of(command);
   if (command.has_inputs()) *run.row.mutable_inputs() = command.inputs();
   run.row.set_repeats(command.repeats());
   if (command.has_scheduled_at()) *run.row.mutable_scheduled_at() = command.scheduled_at();
   // A run that its nodes have reported has already started.
-  if (!command.is_recalled()) DK_TRY_RULE(decide_start(txn, definition, &state, &run));
   Outcome refusal;
+  if (!command.is_recalled()) {
+    DK_ASSIGN(refusal, decide_start(txn, definition, &state, &run));
+  }
+  if (has_safe_defaults) explain_conflict(run.verdict, &refusal);
+  if (refusal.code != ErrorCode::Ok) return refusal;
   if (!command.repeats().empty())
     DK_TRY(call_hooks(&Hooks::replay_requested, txn, *found, command, &refusal));
   if (refusal.code != ErrorCode::Ok) return refusal;

@@ -67,13 +67,17 @@ std::string_view status_of(const store::OpenGroup& run) {
                                                                      : "failed";
 }
 
-void set_job_status(const store::JobDefinition& definition, const store::OpenGroup& run,
-                    store::JobState* state) {
+void set_job_status(ClusterVersion version, const store::JobDefinition& definition,
+                    const store::OpenGroup& run, store::JobState* state) {
   state->set_status(std::string(status_of(run)));
-  const std::uint32_t error = http_error_of(run);
-  const bool is_ignored =
-      error != 0 && model::accepts_any_http_status(model::to_job(definition, *state));
-  state->set_ignored_http_status(is_ignored ? error : 0);
+  state->clear_ignored_http_status();
+  if (version >= kSafeDefaultsVersion || definition.executor() != "http") return;
+  // Nothing reads this field, but the logs of earlier versions must replay to the same rows.
+  const auto& settings = definition.executor_config().entries();
+  const auto expected = settings.find("expectCode");
+  if ((expected == settings.end() || expected->second.empty()) &&
+      !definition.secrets().config().contains("expectCode"))
+    state->set_ignored_http_status(http_error_of(run));
 }
 
 std::uint32_t http_error_of(const store::Execution& attempt) {

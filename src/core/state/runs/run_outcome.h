@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/state/features.h"
 #include "history.pb.h"
 #include "storage/store/store.h"
 
@@ -25,9 +26,8 @@ Result<store::OpenGroup> read_finished_run(const store::Reader& reader, std::uin
 std::string_view result_name(store::RunSummary::Outcome outcome);
 // The `status` that a finished run gives its job. It has no value for a canceled run.
 std::string_view status_of(const store::OpenGroup& run);
-// Sets that status, and `ignored_http_status`.
-void set_job_status(const store::JobDefinition& definition, const store::OpenGroup& run,
-                    store::JobState* state);
+void set_job_status(ClusterVersion version, const store::JobDefinition& definition,
+                    const store::OpenGroup& run, store::JobState* state);
 
 // The HTTP status of 400 or above with which it succeeded, or 0.
 std::uint32_t http_error_of(const store::Execution& attempt);

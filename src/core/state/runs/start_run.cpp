@@ -35,9 +35,7 @@ Result<void> drop_overdue_queued_run(Txn& txn, Instant now, StartFacts* facts,
   const Instant time = model::get_time(state->queued_instant());
   const LedgerRow::Reason reason = may_start(*facts, {RunKind::Queued, time, now}).reason;
   if (!is_past_deadline(reason)) return {};
-  DK_TRY(settle_queued(txn, state->queued_instant(), reason, 0, now, state));
-  txn.publish(InstantsSkipped{state->uid(), state->name(), reason, 1, time, time});
-  stop_waiting(state);
+  DK_TRY(drop_queued_time(txn, reason, now, state));
   facts->job.has_queued_run = false;
   std::erase_if(facts->rivals.queued,
                 [](const QueuedRun& run) { return run.job_name.empty() && !run.has_turn; });
@@ -110,6 +108,10 @@ Result<Outcome> open_run(Txn& txn, const store::JobDefinition& definition, store
   row.set_uid(definition.uid());
   DK_TRY(cancel_replaced_runs(txn, definition, run->request, state));
   DK_TRY(call_hooks(&Hooks::run_opening, txn, definition, state, &row));
+  if (row.step().has_scheduled_at() && !row.has_scheduled_at()) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    row.set_gets_pipeline_time(version >= kSafeDefaultsVersion);
+  }
   add_defaults(definition, &row);
   DK_TRY(add_first_attempts(txn, definition, state, run));
   if (run->waits_for_slot) {
@@ -122,6 +124,16 @@ Result<Outcome> open_run(Txn& txn, const store::JobDefinition& definition, store
 }
 
 }  // namespace
+
+Result<void> drop_queued_time(Txn& txn, LedgerRow::Reason reason, Instant now,
+                              store::JobState* state) {
+  DK_ASSERT(state->has_queued_instant());
+  const Instant time = model::get_time(state->queued_instant());
+  DK_TRY(settle_queued(txn, state->queued_instant(), reason, 0, now, state));
+  txn.publish(InstantsSkipped{state->uid(), state->name(), reason, 1, time, time});
+  stop_waiting(state);
+  return {};
+}
 
 Result<Outcome> decide_start(Txn& txn, const store::JobDefinition& definition,
                              store::JobState* state, NewRun* run) {

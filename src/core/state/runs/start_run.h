@@ -54,4 +54,8 @@ Outcome refusal_of(const Verdict& verdict, RunKind kind, const store::JobState& 
 Outcome accept_launch(store::LedgerRow::Reason reason, std::int64_t group);
 bool lacks_node(store::LedgerRow::Reason reason);
 
+// Records that the job's queued time will not run. The caller then stores the job's state.
+Result<void> drop_queued_time(Txn& txn, store::LedgerRow::Reason reason, Instant now,
+                              store::JobState* state);
+
 }  // namespace dkron::state

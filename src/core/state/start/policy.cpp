@@ -159,13 +159,20 @@ bool meets_rival_after_pause(const StartFacts& facts, const StartRequest& run,
          !holder.job_name.empty() && run.time < facts.scheduler.resumed_at;
 }
 
+// `forbid` gives up a time for the job's own run, which does the same work. That of another job
+// does not, and two jobs with one schedule would starve one of them.
+bool meets_other_job(const StartFacts& facts, const StartRequest& run, const Holder& holder) {
+  return facts.version >= kSafeDefaultsVersion && !run.is_catching_up && !holder.job_name.empty();
+}
+
 // A backfill must not cost a regular run, nor may a run that has not even started, so a run queues
 // behind those even with `forbid`.
 bool may_queue(const StartFacts& facts, const StartRequest& run) {
   const auto holder = find_holder(facts, run);
   return holder && !facts.job.has_queued_run &&
          (facts.job.concurrency == Concurrency::Queue || holder->is_backfill ||
-          holder->group == 0 || meets_rival_after_pause(facts, run, *holder));
+          holder->group == 0 || meets_rival_after_pause(facts, run, *holder) ||
+          meets_other_job(facts, run, *holder));
 }
 
 bool is_excluded(const StartFacts& facts, const StartRequest& run) {

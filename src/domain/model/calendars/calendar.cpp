@@ -9,6 +9,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/codec/json.h"
+#include "lib/base/try.h"
 
 namespace dkron::model {
 namespace {
@@ -139,6 +140,14 @@ Result<cron::Days> read_json_dates(const std::optional<codec::JsonValue>& dates)
   return cron::Days(std::move(ranges));
 }
 
+// In YAML, only the fields of jobs have types, so the value may arrive as text.
+Result<bool> read_complete_field(codec::JsonValue value) {
+  if (value.is(codec::ValueKind::Null)) return false;
+  const std::string text = ascii_lower(value.text());
+  if (text != "true" && text != "false") return invalid("complete must be true or false");
+  return text == "true";
+}
+
 Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
   static constexpr std::string_view kOutputOnly[] = {"name", "jobs", "changed_at", "changed_by"};
   std::size_t end = 0;
@@ -149,6 +158,7 @@ Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
   std::optional<codec::JsonValue> dates;
   std::optional<codec::JsonValue> recurrence;
   std::string warning;
+  bool is_complete = false;
   if ((*document)->is(codec::ValueKind::List)) {
     dates = **document;
   } else {
@@ -159,6 +169,8 @@ Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
         dates = field.value;
       } else if (name == "recurrence") {
         if (!field.value.is(codec::ValueKind::Null)) recurrence = field.value;
+      } else if (name == "complete") {
+        DK_ASSIGN(is_complete, read_complete_field(field.value));
       } else if (std::ranges::count(kOutputOnly, name) == 0) {
         warning = "the unknown field " + go::quote(name.substr(0, 64)) + " is ignored";
       }
@@ -167,6 +179,7 @@ Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
   const auto days = read_json_dates(dates);
   if (!days) return fail(days.error());
   auto calendar = recurrence ? read_json_recurrence(*days, *recurrence, now) : Calendar{*days};
+  if (calendar) calendar->is_complete = is_complete;
   if (calendar && !warning.empty()) calendar->warnings.push_back(warning);
   return calendar;
 }
@@ -187,12 +200,9 @@ Result<Calendar> parse_calendar(std::string_view bytes, Instant now, const TimeZ
   if (!text) return fail(text.error());
   auto calendar = parse_any_format(*text, now, zone).and_then(with_limit);
   if (!calendar || calendar->recurrence) return calendar;
-  const auto& ranges = calendar->days.ranges();
-  if (ranges.empty()) {
+  if (calendar->days.ranges().empty()) {
     calendar->warnings.emplace_back(
         "the calendar has no days, so only_on allows no run and not_on excludes none");
-  } else if (ranges.back().last < day_of_second(now.unix_seconds()) - 1) {
-    calendar->warnings.push_back("the calendar has no days after " + date_text(ranges.back().last));
   }
   return calendar;
 }
@@ -209,14 +219,14 @@ Result<Calendar> extend_calendar(const cron::Days& days, const Recurrence& recur
 }
 
 void write_calendar_fields(JsonWriter& json, const cron::Days& days,
-                           const std::optional<Recurrence>& recurrence) {
+                           const std::optional<Recurrence>& recurrence, bool is_complete) {
   json.key("dates").begin_array();
   for (const cron::DayRange& range : days.ranges()) {
     std::string text = date_text(range.first);
     if (range.last != range.first) text += ".." + date_text(range.last);
     json.value(text);
   }
-  json.end();
+  json.end().field_if_set("complete", is_complete);
   if (!recurrence) return;
   json.key("recurrence").begin_object();
   json.field("expanded_until", date_text(recurrence->expanded_until));

@@ -32,6 +32,7 @@ struct Calendar {
   cron::Days days;
   std::optional<Recurrence> recurrence{};
   std::vector<std::string> warnings{};
+  bool is_complete = false;  // Its last day is meant to be the last.
 };
 
 // Reads {"dates": ["2026-12-25", "2026-12-28..2026-12-31"]}, the same dates as plain text, or
@@ -46,8 +47,9 @@ bool needs_extension(const Recurrence& recurrence, Instant now);
 // Expands the recurring events from `now`, and drops the days before last year.
 Result<Calendar> extend_calendar(const cron::Days& days, const Recurrence& recurrence, Instant now);
 
-// The JSON fields "dates" and, if there is one, "recurrence". parse_calendar() reads them.
+// The JSON fields "dates" and, if they are set, "complete" and "recurrence". parse_calendar() reads
+// them.
 void write_calendar_fields(JsonWriter& json, const cron::Days& days,
-                           const std::optional<Recurrence>& recurrence);
+                           const std::optional<Recurrence>& recurrence, bool is_complete = false);
 
 }  // namespace dkron::model

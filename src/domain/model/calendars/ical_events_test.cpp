@@ -122,8 +122,6 @@ TEST(IcalEvents, WarnAboutWhatAddsNoDays) {
       ElementsAre(HasSubstr("its first day is 2028-11-23")));
   EXPECT_THAT(read_ical("BEGIN:VTODO\nDTSTART:20270101\nEND:VTODO\n")->warnings,
               ElementsAre(HasSubstr("line 2: VTODO is ignored"), HasSubstr("has no days")));
-  EXPECT_THAT(read_ical(ical_event("DTSTART:20200101"))->warnings,
-              ElementsAre("the calendar has no days after 2020-01-01"));
   EXPECT_THAT(
       read_ical(ical_event("DTSTART:20270101\nRRULE:FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30"))->warnings,
       ElementsAre(HasSubstr("selects no day")));

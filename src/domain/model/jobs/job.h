@@ -173,7 +173,6 @@ struct Job {
   std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
   std::vector<std::string> needed_by{};
   std::uint32_t waiting_times = 0;        // Scheduled times that wait for `needs`.
-  std::uint32_t ignored_http_status = 0;  // See store::JobState.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
   std::uint64_t calendars_revision = 0;

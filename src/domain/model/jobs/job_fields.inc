@@ -67,7 +67,8 @@ DK_JOB_STATUS("status", status, Text, 1, kAlwaysWritten | kNotSensitive,
 DK_JOB_STATUS("next", next, Timestamp, 1, kAlwaysWritten | kNotSensitive,
     "Next scheduled time, or `0001-01-01T00:00:00Z` if there is none.")
 DK_JOB_SETTING("ephemeral", ephemeral, Boolean, 1, kAlwaysWritten | kNotSensitive,
-    "Delete the job after its first successful run, unless other jobs depend on it.")
+    "Delete the job after its first successful run, unless other jobs depend on it. If it owes "
+    "work, its schedule stops, and the deletion waits.")
 DK_JOB_SETTING("starts_at", starts_at, Time, 1, kAlwaysWritten | kNotSensitive,
     "The job is not scheduled before this time.")
 DK_JOB_SETTING("expires_at", expires_at, Time, 1, kAlwaysWritten | kNotSensitive,
@@ -86,7 +87,7 @@ DK_JOB_SETTING("retry", retry_pauses, Backoff, 1, kNotSensitive,
     "`max_delay`, and varied at random by the fraction `jitter`.")
 DK_JOB_SETTING("retry_on", retry_on, Codes, 1, kNotSensitive,
     "Failures to retry: exit codes, ranges of exit codes, `timeout` and `lost`. By default, every"
-    " failure is retried.")
+    " failure is retried, except `lost` if `concurrency` is `forbid` or `queue`.")
 DK_JOB_SETTING("retry_node", retry_node, Text, 1, kNotSensitive,
     "Whether a retry runs on the `same` node (the default), or on an `other` matching node if one"
     " is available.",
@@ -159,7 +160,8 @@ DK_JOB_SETTING("schedules", schedules, List, 9, kNotSensitive,
     "Up to 16 schedules, in place of `schedule`. A time that they share runs once.",
     .schema = R"("type": ["array", "null"], "items": {"type": "string"}, "maxItems": 16)")
 DK_JOB_SETTING("delete_after", delete_after, Interval, 9, kNotSensitive,
-    "Delete the job this long after its last outcome, if it has no further scheduled time.")
+    "Delete the job this long after its last outcome, if it has no further scheduled time and "
+    "owes nothing.")
 DK_JOB_SETTING("outputs", outputs, Map, 9, kNotSensitive | kReadByNodes,
     "Values for the job's children. Maps each name to a JSON pointer into the run's output.")
 DK_JOB_SETTING("notify_after_failures", notify_after_failures, Number, 9, kNotSensitive,
@@ -216,9 +218,6 @@ DK_JOB_STATUS("needed_by", needed_by, List, 10, kNotSensitive,
     "Present if the `needs` of other jobs name this one.")
 DK_JOB_STATUS("waiting_times", waiting_times, Number, 10, kNotSensitive,
     "Present while scheduled times wait for `needs`: their number.")
-DK_JOB_STATUS("ignored_http_status", ignored_http_status, Number, 10, kNotSensitive,
-    "Present if the last run counts as a success only because `expectCode` is not set: its "
-    "HTTP status of 400 or above.")
 DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
     "Who put the job on hold.")
 DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,

@@ -212,12 +212,6 @@ std::vector<std::string> job_notices(const Job& job,
     notices.emplace_back(
         "any HTTP status counts as a success, even 500; set expectCode to 2xx in executor_config");
   }
-  if (!job.concurrency_key.empty() && job.concurrency == "forbid" && job.must_succeed != "each" &&
-      !job.is_child() && job.schedule != "@manually") {
-    notices.emplace_back(
-        "a time at which another job holds the concurrency_key is skipped and needs no attention, "
-        "even if that happens every time; to wait instead, set concurrency to queue");
-  }
   const std::string limit = describe_wait_limit(job);
   if (limit.empty()) return notices;
   const std::string_view wait = describe_possible_wait(job, has_limited_node && has_limited_node());

@@ -52,7 +52,7 @@ constexpr ProblemRule kProblemRules[] = {
      false, true},
     {Trouble::Blocked, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning, false,
      true},
-    {Trouble::HttpError, Problem::Kind::HttpError, alerts::Event::Job, alerts::Severity::Warning}};
+    {Trouble::Hung, Problem::Kind::Hung, alerts::Event::Job, alerts::Severity::Error}};
 
 // By notify_after_failures. A time that must succeed is never tolerated.
 bool tolerates_failure(const state::FoundJob& job) {

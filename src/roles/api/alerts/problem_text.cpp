@@ -61,7 +61,7 @@ std::pair<Trouble, const char*> wording_of(const Problem& problem, const state::
       return {Trouble::DeadlineAtRisk, " may miss its deadline: "};
     case Problem::Kind::AutoDisabled: return {Trouble::AutoDisabled, " was disabled: "};
     case Problem::Kind::Overdue: return {Trouble::Overdue, " is overdue: "};
-    case Problem::Kind::HttpError: return {Trouble::HttpError, ": "};
+    case Problem::Kind::Hung: return {Trouble::Hung, ": "};
     case Problem::Kind::NoNode: return {Trouble::NoNode, " is waiting: "};
     default: break;
   }

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/calendars/calendars.h"
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "lib/base/text/json_writer.h"
@@ -36,7 +37,7 @@ bool ranks_above_jobs(const Finding& finding) {
   return finding.severity != Severity::Warning || stops_scheduling(finding) ||
          finding.is("agent_failed") || finding.is("nodes_joining") || finding.is("pools_paused") ||
          finding.is("runs_waiting") || finding.is("times_undecided") ||
-         finding.is("notifications_failing");
+         finding.is("notifications_failing") || finding.is("calendars_ending");
 }
 
 JobAdviser::Leader leader_in(const Finding& finding) {
@@ -64,6 +65,20 @@ Result<std::string> find_job_in_paused_pool(const store::Reader& reader,
     if (name && auth::may(caller, auth::Capability::Read, *name)) return *name;
   }
   return std::string();
+}
+
+// The finding, for those of its calendars that the caller may read.
+Result<std::optional<Finding>> restrict_to_readable_calendars(const store::Reader& reader,
+                                                              const auth::Grant& grant,
+                                                              Instant now) {
+  DK_ASSIGN(auto ending, state::list_ending_calendars(reader, now));
+  std::erase_if(ending, [&grant](const state::EndingCalendar& one) {
+    return !auth::authorize(grant.shared_principal(), {auth::kByPath, auth::bit(auth::Verb::Read),
+                                                       "/v1/calendars/" + one.name});
+  });
+  if (ending.empty()) return std::nullopt;
+  return cluster::make_finding("calendars_ending", "",
+                               state::describe_ending_calendars(ending, now));
 }
 
 // What a caller who may not read the cluster's health learns of a finding: that no runs start,
@@ -103,7 +118,7 @@ Result<std::optional<Finding>> restrict_finding(const store::Reader& reader,
   return told;
 }
 
-Result<void> select_findings(const store::Reader& reader, const auth::Grant& grant,
+Result<void> select_findings(const store::Reader& reader, const auth::Grant& grant, Instant now,
                              cluster::Findings* findings) {
   std::erase_if(*findings, [](const Finding& one) {  // Their jobs are listed one by one.
     return one.is("pipelines_failed") || one.is("deadlines_at_risk") || one.is("deadlines_missed");
@@ -114,7 +129,9 @@ Result<void> select_findings(const store::Reader& reader, const auth::Grant& gra
   const auth::Action health{auth::kByPath, auth::bit(auth::Verb::Read), "/v1/cluster/health"};
   if (auth::authorize(grant.shared_principal(), health)) return {};
   for (const Finding& one : std::exchange(*findings, {})) {
-    DK_ASSIGN(auto told, restrict_finding(reader, grant.principal(), one));
+    DK_ASSIGN(auto told, one.is("calendars_ending")
+                             ? restrict_to_readable_calendars(reader, grant, now)
+                             : restrict_finding(reader, grant.principal(), one));
     if (told) findings->push_back(std::move(*told));
   }
   return {};
@@ -228,7 +245,7 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
   const auth::Principal& caller = exchange.grant().principal();
   DK_ASSIGN(const auto limit, read_limit(exchange, kDefaultTroubledJobs, kTroubledJobsLimit));
   const auto reader = services.store.snapshot();
-  DK_TRY(select_findings(*reader, exchange.grant(), &findings));
+  DK_TRY(select_findings(*reader, exchange.grant(), now, &findings));
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
   OwedView view(*reader, caller, outages);
   DK_ASSIGN(const auto jobs, find_troubled_jobs(services, exchange, view, limit, now));

@@ -131,16 +131,11 @@ TEST_F(AttentionRoute, the_advised_catch_up_reaches_back_to_the_first_missed_tim
             "Run `dkron catch-up a --since " + format_rfc3339(first) + "`");
 }
 
-TEST_F(AttentionRoute, an_http_error_needs_attention_unless_the_job_expects_it) {
-  run_once("a", true, 500);
-  EXPECT_EQ(codes(), "") << "a server of an earlier release would store no status";
+TEST_F(AttentionRoute, an_accepted_http_error_is_shown_on_its_run_and_needs_no_attention) {
   bench_.raise_version(state::kHttpStatusVersion);
   run_once("a", true, 500);
   run_once("gone", true, 404, "404");
-  EXPECT_EQ(codes(), "http_error");
-  EXPECT_EQ(get("/v1/jobs/a").at("ignored_http_status"), 500);
   EXPECT_EQ(get("/v1/recent-runs?job=gone").at("gone").at(0).at("http_error"), 404);
-  run_once("a", true, 200);
   EXPECT_EQ(get("/v1/attention").at("headline"), "No jobs need attention");
 }
 

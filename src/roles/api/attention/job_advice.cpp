@@ -5,6 +5,7 @@
 
 #include "backfill.pb.h"
 #include "core/runner/deadlines/deadline_list.h"
+#include "core/state/owed/hung_runs.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
 #include "core/state/pipelines/resume_plan.h"
@@ -71,14 +72,28 @@ Result<Instant> find_first_missed_time(const store::Reader& reader, const store:
   return first;
 }
 
-JobAdvice advise_on_http_error(const state::FoundJob& job) {
-  const bool is_fixed = !model::accepts_any_http_status(model::to_job(job.definition, job.state));
-  return {"its last run got " + model::http_status_text(job.state.ignored_http_status()) +
-              ", which counts as a success without expectCode",
-          is_fixed ? "run" : "edit",
-          is_fixed ? "Check it again with " + job_command("run", job.state)
-                   : "Set expectCode to 2xx with " + job_command("edit", job.state),
-          model::get_time(job.state.last_success()), job.state.status_group()};
+Result<JobAdvice> advise_on_hung_run(const JobAdviser::Context& context,
+                                     const state::FoundJob& job) {
+  JobAdvice advice{"a run has hung", "inspect", "See " + job_command("status", job.state)};
+  DK_ASSIGN(const auto review, state::review_runs(context.reader, job, context.now));
+  if (!review.hung) return advice;
+  const state::BlockingRun& run = *review.hung;
+  if (!auth::may(context.caller, auth::Capability::Read, run.job)) {
+    advice.cause = "it waits for a hung run of another job with its concurrency_key";
+    advice.next_step = "Ask the cluster's operator";
+    return advice;
+  }
+  const std::string id = std::to_string(run.id);
+  advice.time = Instant::from_unix_nanos(run.id);
+  if (run.uid == job.state.uid()) {
+    advice.run = run.id;
+    advice.cause = "run " + id + " seems to hang, and later runs have started";
+  } else {
+    advice.cause = "it waits for run " + id + " of job " + run.job + ", which seems to hang";
+  }
+  advice.next_step = "See `dkron job status " + run.job +
+                     "`. If the run is stuck, run `dkron job cancel " + run.job + " " + id + "`";
+  return advice;
 }
 
 }  // namespace
@@ -133,12 +148,11 @@ Result<JobAdvice> JobAdviser::advise_unheld(const state::FoundJob& job, Trouble 
                            job_command("status", state)};
     case Trouble::Late: return on_delay(state);
     case Trouble::Missed: return on_missed_time(job);
-    case Trouble::Owed:
-      return JobAdvice{"a scheduled time is still undone", "finish",
-                       "See `dkron owed " + state.name() + "`"};
-    case Trouble::HttpError: break;
+    case Trouble::Hung: return advise_on_hung_run(context_, job);
+    case Trouble::Owed: break;
   }
-  return advise_on_http_error(job);
+  return JobAdvice{"a scheduled time is still undone", "finish",
+                   "See `dkron owed " + state.name() + "`"};
 }
 
 Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
@@ -322,7 +336,7 @@ Result<JobAdvice> JobAdviser::on_missed_time(const state::FoundJob& job) const {
   if (context_.now - first > hours(23)) advice.since = first.floor_seconds();
   advice.next_step = "Run `dkron catch-up " + job.state.name() +
                      (advice.since.is_zero() ? "" : " --since " + format_rfc3339(advice.since)) +
-                     "`";
+                     (job.state.dependent_jobs().empty() ? "`" : " --include-dependents`");
   if (!model::parents_of(job.definition).empty()) {
     advice.action = "inspect";
     advice.next_step = "See why with " + job_command("explain", job.state);

@@ -40,6 +40,7 @@ struct BackfillBody {
   std::optional<std::int32_t> from_day;
   std::optional<std::int32_t> to_day;
   bool is_dry_run = false;
+  bool is_scope_open = false;  // See store::StartBackfillCommand.
 };
 
 Result<void> read_backfill_time(const JsonFields& fields, const std::string& name,
@@ -82,6 +83,9 @@ Result<BackfillBody> read_backfill_body(const Exchange& exchange) {
   body.request.set_include_may_have_run(includes_uncertain);
   body.request.set_parallel(read_backfill_parallel(fields));
   body.is_dry_run = is_dry_run;
+  const auto choice = fields.find("include_dependents");
+  body.is_scope_open = (choice == fields.end() || choice->second.is(codec::ValueKind::Null)) &&
+                       body.request.from_step().empty();
   return body;
 }
 
@@ -236,12 +240,13 @@ std::string describe_range(const store::BackfillRequest& request) {
 }
 
 Reply submit_backfill(const Services& services, const ExchangePtr& exchange,
-                      const store::BackfillRequest& request,
+                      const store::BackfillRequest& request, bool is_scope_open,
                       const std::vector<std::string>& warnings) {
   exchange->audit().detail = describe_range(request);
   store::StartBackfillCommand command;
   command.set_name(exchange->parameter(0));
   *command.mutable_request() = request;
+  command.set_is_scope_open(is_scope_open);
   return submit_and_respond<store::BackfillAnswer>(
       services, exchange, state::Kind::StartBackfill, command,
       [&services, exchange, warnings](const auto&) {
@@ -277,6 +282,7 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
   const auto reader = services.store.snapshot();
   const Instant now = services.clock.wall();
   if (job.is_child()) return refuse_step_backfill(*reader, exchange->grant(), job.name);
+  if (body.is_scope_open) DK_TRY(state::check_backfill_has_no_steps(job));
   DK_ASSIGN(const auto request, resolve_backfill_dates(body, job, is_leader, now));
   exchange->audit().detail = (body.is_dry_run ? "dry run " : "") + describe_range(request);
   if (body.is_dry_run) exchange->audit().set_changed(false);
@@ -299,9 +305,10 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
     plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());
     return Response::json(200, backfill_preview_json(services.jobs, job, request, plan));
   }
-  return on_loop(services, exchange, [&services, exchange, request, warnings] {
-    return submit_backfill(services, exchange, request, warnings);
-  });
+  return on_loop(services, exchange,
+                 [&services, exchange, request, is_open = body.is_scope_open, warnings] {
+                   return submit_backfill(services, exchange, request, is_open, warnings);
+                 });
 }
 
 Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
@@ -309,7 +316,7 @@ Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
   if (body.request.from_step().empty() && !body.is_dry_run && !body.from_day && !body.to_day &&
       !has_parent(services.index, exchange->parameter(0)) &&
       !may_repeat_owed_steps(services, exchange->parameter(0), body.request)) {
-    return submit_backfill(services, exchange, body.request, {});
+    return submit_backfill(services, exchange, body.request, body.is_scope_open, {});
   }
   const bool is_leader = services.control.is_leader();
   return on_worker(services, exchange, [&services, body, is_leader](const ExchangePtr& e) {

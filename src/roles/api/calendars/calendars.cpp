@@ -15,7 +15,7 @@ namespace {
 std::string calendar_json(const std::string& name, const store::Calendar& calendar) {
   auto json = JsonWriter::object();
   json.field("name", name);
-  model::write_calendar_fields(json, state::get_days(calendar), state::get_recurrence(calendar));
+  model::write_calendar_fields(json, state::get_days(calendar), state::get_recurrence(calendar), calendar.is_complete());
   json.field("jobs", calendar.jobs()).field("changed_at", model::get_time(calendar.changed_at()));
   return json.field("changed_by", calendar.changed_by()).take();
 }
@@ -31,8 +31,10 @@ Reply answer_calendar(const Services& services, const ExchangePtr& exchange) {
 
 Reply set_calendar(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(auto calendar, model::parse_calendar(exchange->request().body, services.clock.wall()));
+  // Only JSON has a field for it.
+  const bool is_complete = exchange->find_flag("complete").value_or(calendar.is_complete);
   state::Write write = state::to_write({exchange->parameter(0), std::move(calendar.days),
-                                        caller_of(*exchange), calendar.recurrence});
+                                        caller_of(*exchange), calendar.recurrence, 0, is_complete});
   write.options.proof = exchange->grant().principal().proof;
   return on_loop(services, exchange,
                  [&services, exchange, write, warnings = std::move(calendar.warnings)] {

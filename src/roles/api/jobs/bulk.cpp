@@ -86,7 +86,8 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
       control.submit(state::DeleteJob{job.name, options}, done);
     } else {
       control.submit(
-          state::RunJob{job.name, exchange_->flag("respect_concurrency"), false, options}, done);
+          state::RunJob{job.name, exchange_->find_flag("respect_concurrency"), false, options},
+          done);
     }
   }
 

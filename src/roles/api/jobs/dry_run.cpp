@@ -8,6 +8,7 @@
 #include "core/state/command_table.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/pools/pools.h"
+#include "core/state/views.h"
 #include "domain/model/jobs/job_size.h"
 #include "extensions/executor/file_settings.h"
 #include "lib/base/text/json_writer.h"
@@ -79,8 +80,10 @@ Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
                                  "/v1/calendars/" + auth::as_one_segment(exchange->parameter(0))}));
   return on_worker(services, exchange, [&services](const ExchangePtr& e) -> Reply {
     DK_ASSIGN(auto calendar, model::parse_calendar(e->request().body, services.clock.wall()));
-    return on_loop(services, e, [&services, warnings = std::move(calendar.warnings)] {
-      return answer_dry_run(services, state::requirement_of(state::Kind::SetCalendar), warnings);
+    const auto needed =
+        state::requirement_of_calendar(e->find_flag("complete").value_or(calendar.is_complete));
+    return on_loop(services, e, [&services, needed, warnings = std::move(calendar.warnings)] {
+      return answer_dry_run(services, needed, warnings);
     });
   });
 }

@@ -23,10 +23,10 @@ enum class Trouble : std::uint8_t {
   Blocked,
   Overdue,
   NoNode,
+  Hung,
   Late,
   Missed,
-  Owed,
-  HttpError
+  Owed
 };
 
 struct TroubleKind {
@@ -45,10 +45,10 @@ inline constexpr auto kTroubleKinds = std::to_array<TroubleKind>({
     {Trouble::Blocked, "blocked", "Blocked"},
     {Trouble::Overdue, "overdue", "Overdue"},
     {Trouble::NoNode, "no_node", "Waiting for a node"},
+    {Trouble::Hung, "hung", "A run hangs"},
     {Trouble::Late, "late", "Late"},
     {Trouble::Missed, "missed", "Missed a run"},
     {Trouble::Owed, "owed", "Work owed"},
-    {Trouble::HttpError, "http_error", "HTTP error ignored"},
 });
 
 // A job is late if a time before `late_before` has no outcome. With the zero time, none is.
@@ -65,12 +65,12 @@ inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant l
     case Trouble::Blocked: return is_enabled && job.is_blocked;
     case Trouble::Overdue: return job.is_overdue;
     case Trouble::NoNode: return job.waits_for_node;
+    case Trouble::Hung: return job.has_hung_run;
     case Trouble::Late:
       return is_enabled && !job.is_held && !job.next.is_zero() && job.next < late_before;
     case Trouble::Missed:
       return is_enabled && !job.is_miss_settled && job.last_missed > job.last_success;
     case Trouble::Owed: return job.owes;
-    case Trouble::HttpError: return is_enabled && job.has_ignored_http_status;
   }
   return false;
 }

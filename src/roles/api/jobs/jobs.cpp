@@ -322,7 +322,7 @@ Reply run_with_inputs(const Services& services, const ExchangePtr& exchange,
   if (const auto more =
           *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
     add_warning_header(exchange, {more->to_string() + ": the text after the inputs is ignored"});
-  const state::RunJob request{exchange->parameter(0), exchange->flag("respect_concurrency"),
+  const state::RunJob request{exchange->parameter(0), exchange->find_flag("respect_concurrency"),
                               exchange->flag("wait"), write, std::move(*inputs)};
   return after_check(
       services, exchange, state::needs_store(exchange->grant(), request.inputs),
@@ -394,7 +394,7 @@ Reply repeat_run(const Services& services, const ExchangePtr& exchange) {
     add_warning_header(exchange, start.warnings);
     return submit_run(
         services, exchange,
-        {exchange->parameter(0), exchange->flag("respect_concurrency"), exchange->flag("wait"),
+        {exchange->parameter(0), exchange->find_flag("respect_concurrency"), exchange->flag("wait"),
          write, run.inputs, repeats, run.scheduled_at, !is_confirmed},
         start.continued_run);
   };

@@ -183,15 +183,11 @@ std::string mark_alternative(const OwedGroup& group) {
       group.advice.target, group.example.pipeline_run(), group.jobs.front());
 }
 
-// What following the next step, or waiting with it, would do besides.
-std::string caveat_of(const state::FoundJob& job, const OwedGroup& group) {
+// What following the next step would do besides.
+std::string caveat_of(const OwedGroup& group) {
   if (group.reaches_other_groups && state::needs_consent(group.example))
     return ". That also selects other times of this period, so check its plan with --dry-run";
-  const bool expires = group.job_count == 1 && job.definition.delete_after_ns() > 0 &&
-                       !job.state.has_next() && job.state.dependent_jobs().empty();
-  return expires && group.advice.action != OwedAction::Wait
-             ? ". Otherwise, delete_after deletes the job with this work"
-             : "";
+  return "";
 }
 
 std::string group_title(const OwedGroup& group) {
@@ -256,7 +252,7 @@ Result<std::optional<OwedGroupText>> describe_owed_group(OwedView& view, const O
   DK_ASSIGN(auto step, describe_next_step(view, group, now));
   return OwedGroupText{group_title(group),
                        group.is_mixed ? "several causes, most recently: " + cause : cause,
-                       step.text + caveat_of(*job, group), std::move(step.commands)};
+                       step.text + caveat_of(group), std::move(step.commands)};
 }
 
 Result<void> write_owed_group(JsonWriter& json, OwedView& view, const OwedGroup& group,

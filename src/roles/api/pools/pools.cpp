@@ -1,18 +1,14 @@
 // /v1/pools: named limits on the runs of jobs.
 #include "core/state/pools/pools.h"
 
-#include <fmt/format.h>
-
 #include "core/state/command_table.h"
 #include "core/state/pools/pool_fields.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
-#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "roles/api/cluster/body_fields.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/routes.h"
-#include "roles/api/warnings.h"
 
 namespace dkron::api {
 namespace {
@@ -62,35 +58,28 @@ Reply get_pool(const Services& services, const ExchangePtr& exchange) {
   return Response::json(200, pool_json(*pool, usage.pools[name]));
 }
 
-// In other schedulers a limit of 0 pauses the pool, so the user may have wanted the opposite.
-Result<std::vector<std::string>> find_pool_warnings(const store::Reader& reader,
-                                                    const store::Pool& pool) {
-  std::vector<std::string> warnings;
-  DK_ASSIGN(const auto before, state::find_pool(reader, pool.name()));
-  if (!before || before->has_pause()) return warnings;
-  std::vector<std::string> removed;
-  if (before->max_running() != 0 && pool.max_running() == 0) removed.emplace_back("max_running");
-  if (before->max_starts_per_second() > 0 && pool.max_starts_per_second() == 0)
-    removed.emplace_back("max_starts_per_second");
-  if (removed.empty()) return warnings;
+Result<void> check_pool_change(const store::Reader& reader, const store::Pool& pool,
+                               std::string_view body) {
+  DK_ASSIGN(const auto stored, state::find_pool(reader, pool.name()));
+  if (!stored) return state::check_removed_limits(pool.name(), body, nullptr);
+  if (state::check_removed_limits(pool.name(), body, &*stored, true)) return {};
   DK_ASSIGN(auto usage, state::read_slot_usage(reader));
-  const std::size_t waiting = usage.pools[pool.name()].waiting;
-  if (waiting == 0) return warnings;
-  warnings.push_back(
-      fmt::format("without {}, the pool no longer holds back {} waiting {}; to stop runs from "
-                  "starting, pause it",
-                  joined(removed, " and "), waiting, waiting == 1 ? "run" : "runs"));
-  return warnings;
+  return state::check_removed_limits(pool.name(), body, &*stored,
+                                     usage.pools[pool.name()].waiting > 0);
 }
 
-// Continues on the main loop with the warnings.
+// Continues on the main loop.
 template <class Next>
 Reply review_pool(const Services& services, const ExchangePtr& exchange, const store::Pool& pool,
                   Next next) {
-  const auto review = [&store = services.store, pool] {
-    return find_pool_warnings(store.reader(), pool).value_or(std::vector<std::string>());
+  const auto check = [&store = services.store, exchange, pool] {
+    return check_pool_change(store.reader(), pool, exchange->request().body);
   };
-  return compute(services, exchange, true, review, std::move(next));
+  return compute(services, exchange, true, check,
+                 [next = std::move(next)](const Result<void>& checked) -> Reply {
+                   DK_TRY(checked);
+                   return next();
+                 });
 }
 
 Reply put_pool(const Services& services, const ExchangePtr& exchange) {
@@ -98,10 +87,9 @@ Reply put_pool(const Services& services, const ExchangePtr& exchange) {
   exchange->audit().detail = "max_running " + std::to_string(pool.max_running()) +
                              ", max_starts_per_second " + state::start_rate_text(pool) +
                              ", max_wait " + format_duration(state::max_wait_of(pool));
-  const auto save = [&services, exchange, pool](const std::vector<std::string>& warnings) {
+  const auto save = [&services, exchange, pool] {
     return submit_and_respond<store::Pool>(services, exchange, state::Kind::SetPool, pool,
-                                           [&services, exchange, warnings](const auto&) {
-                                             add_warning_header(exchange, warnings);
+                                           [&services, exchange](const auto&) {
                                              return worker_handler(services, get_pool)(exchange);
                                            });
   };
@@ -113,8 +101,8 @@ Reply try_put_pool(const Services& services, const ExchangePtr& exchange) {
                                  "/v1/pools/" + auth::as_one_segment(exchange->parameter(0))}));
   DK_ASSIGN(const auto pool, read_pool_request(*exchange));
   const state::Write write{state::Kind::SetPool, pool.SerializeAsString()};
-  const auto answer = [&services, write](const std::vector<std::string>& warnings) {
-    return answer_dry_run(services, state::requirement_of(write.kind), warnings);
+  const auto answer = [&services, write] {
+    return answer_dry_run(services, state::requirement_of(write.kind), {});
   };
   return review_pool(services, exchange, pool, answer);
 }

@@ -29,7 +29,7 @@ TEST_F(ExecutionsTest, a_replay_asks_for_what_the_run_had) {
   EXPECT_EQ(options.inputs->args, std::vector<std::string>{"x"});
   EXPECT_EQ(options.repeats, run.id());
   EXPECT_EQ(options.scheduled_at, at(kStart));
-  EXPECT_TRUE(options.respect_concurrency);
+  EXPECT_EQ(options.respect_concurrency, true);
 }
 
 TEST_F(ExecutionsTest, a_run_that_ends_during_a_request_is_not_missed) {

@@ -31,9 +31,9 @@ struct Problem {
     DeadlineMissed,
     AutoDisabled,
     Overdue,
-    Failure,  // That is not owed, as of a manual run.
-    HttpError,
-    NoNode
+    Failure,     // That is not owed, as of a manual run.
+    NoNode = 8,  // Up to cluster version 11, 7 was an ignored HTTP error.
+    Hung
   };
   Kind kind = Kind::Finding;
   alerts::Event event = alerts::Event::Cluster;

@@ -24,6 +24,7 @@ constexpr std::array kBackfillOptions{
     Option{"to", Type::String, "", "Last time of the range, in the same forms, or now"},
     Option{"missed-only", Type::Bool, "", "Run only the times that were missed or skipped"},
     Option{"include-dependents", Type::Bool, "", "Also run the jobs below this one for each time"},
+    Option{"job-only", Type::Bool, "", "Do not run the jobs below this one"},
     Option{"from-step", Type::String, "",
            "Run only this job of the pipeline, and those below it, for each time"},
     Option{"parallel", Type::Int, "1", "Number of runs at a time, up to 100"},
@@ -47,6 +48,7 @@ Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
                        {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
   if (flags.is_on("include-dependents")) request["include_dependents"] = true;
+  if (flags.is_on("job-only")) request["include_dependents"] = false;
   if (flags.has("from-step")) request["from_step"] = flags.get("from-step", kBackfillOptions);
   for (const std::string_view end : {"from", "to"}) {
     const std::string text = flags.get(std::string(end), kBackfillOptions);
@@ -165,6 +167,7 @@ Command job_backfill_command() {
               "Runs a job once for each scheduled time from --from to --to, both included, up to\n"
               "10,000 times. A date is that whole day in the job's time zone, or else in the "
               "leader's.\n"
+              "A job with dependent jobs needs --include-dependents, --job-only or --from-step.\n"
               "Without a range, shows the job's running or most recent backfill.",
           .operands = one_job_name(),
           .options = kBackfillOptions,
@@ -174,6 +177,9 @@ Command job_backfill_command() {
                     {"to", kRequires, "from"},
                     {"missed-only", kRequires, "from"},
                     {"include-dependents", kRequires, "from"},
+                    {"job-only", kRequires, "from"},
+                    {"job-only", kExcludes, "include-dependents"},
+                    {"job-only", kExcludes, "from-step"},
                     {"from-step", kRequires, "from"},
                     {"parallel", kRequires, "from"},
                     {"dry-run", kRequires, "from"},

@@ -243,7 +243,7 @@ Result<Reply> extract_calendar(const Flags& flags) {
     store::Calendar calendar;
     if (row.key != "c/" + name || !calendar.ParseFromString(row.value)) return;
     model::write_calendar_fields(out.begin_object(), state::get_days(calendar),
-                                 state::get_recurrence(calendar));
+                                 state::get_recurrence(calendar), calendar.is_complete());
   }));
   if (out.size_bytes() == 0)
     return fail(ErrorCode::NotFound, "calendar \"" + name + "\" is not in the snapshot");

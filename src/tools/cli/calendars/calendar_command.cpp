@@ -16,6 +16,10 @@ std::string calendar_path(const std::string& name) {
   return "/v1/calendars/" + net::encode_segment(name);
 }
 
+constexpr std::array kSetCalendarOptions{
+    kApiAddr,
+    Option{"complete", Type::Bool, "", "The list is meant to end, so its end needs no attention"}};
+
 constexpr Column kCalendarColumns[] = {{"NAME", "name"},
                                        {"DATES", "dates", length_of},
                                        {"JOBS", "jobs"},
@@ -35,7 +39,9 @@ Result<Reply> set_calendar(const Flags& flags) {
   const std::string& name = flags.positional.front();
   const auto text = read_input(flags.positional.back());
   if (!text) return fail(text.error());
-  const auto answer = client_of(flags).ask("PUT", calendar_path(name), *text);
+  std::string path = calendar_path(name);
+  if (flags.has("complete")) path += flags.is_on("complete") ? "?complete=true" : "?complete=false";
+  const auto answer = client_of(flags).ask("PUT", path, *text);
   if (!answer) return fail(answer.error());
   if (!ApiClient::is_success(*answer))
     return fail(ErrorCode::Io, flags.positional.back() + ": " + ApiClient::error_text(*answer),
@@ -81,7 +87,7 @@ Command calendar_command() {
        "Creates or replaces a calendar. FILE is an iCalendar (.ics) file, a list of dates,\n"
        "or JSON such as {\"dates\": [\"2026-12-25\", ...]}. Use - to read standard input.",
        {"NAME FILE", "expected a calendar name and a file"},
-       kPlainOptions,
+       kSetCalendarOptions,
        set_calendar,
        {}},
   };

@@ -111,9 +111,8 @@ Result<Reply> change_jobs_by_filter(const Flags& flags, const std::string& actio
     if (flags.has(name)) return usage_error(fmt::format("--{} needs a job name", name));
   }
   DK_ASSIGN(const std::string filters, where_query(flags));
-  const std::string path =
-      fmt::format("/v1/bulk/jobs/{}?all={}{}{}", action, flags.is_on("all"), filters,
-                  flags.is_on("respect-concurrency") ? "&respect_concurrency=true" : "");
+  const std::string path = fmt::format("/v1/bulk/jobs/{}?all={}{}{}", action, flags.is_on("all"),
+                                       filters, concurrency_query(flags));
   const std::string cursor = flags.get("cursor", kBulkOptions);
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto preview, post_bulk(client, path + "&dry_run=true", cursor));

@@ -35,7 +35,7 @@ constexpr std::array kJobListOptions{
            "Show only jobs that are running, disabled or enabled, or whose last result is\n"
            "success, failed, partially_failed or untriggered. Use attention for all jobs that are\n"
            "failing, pipeline_failed, auto_disabled, blocked, overdue, deadline_at_risk,\n"
-           "deadline_missed, late, missed, owed or http_error, or one of these words, or held."},
+           "deadline_missed, hung, late, missed or owed, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kSince, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
@@ -114,7 +114,7 @@ constexpr Column kJobColumns[] = {
     {"LAST", "last_success last_error", last_run_cell},
     {"EXPECTED-END", "+expected_end", time_of, Column::Shown::OnRequest},
     {"ATTENTION",
-     "troubles name failed_pipeline_step blocked_by ignored_http_status held_since held_by "
+     "troubles name failed_pipeline_step blocked_by held_since held_by "
      "held_reason @AttentionEntry/code",
      attention_cell, Column::Shown::IfAny},
     {"CAUSE", "@AttentionEntry/cause", cause_cell, Column::Shown::OnRequest},
@@ -165,7 +165,7 @@ Result<std::string> status_query(const std::string& status) {
   if (std::ranges::contains(kResults, status)) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
       {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
-       "deadline_missed", "no_node", "late", "missed", "owed", "http_error", "held"});
+       "deadline_missed", "no_node", "hung", "late", "missed", "owed", "held"});
   if (std::ranges::contains(kReasons, status)) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
@@ -174,7 +174,7 @@ Result<std::string> status_query(const std::string& status) {
                      " for --status: use running, disabled, enabled, success, failed, "
                      "partially_failed, untriggered, attention, failing, auto_disabled, blocked, "
                      "pipeline_failed, overdue, deadline_at_risk, deadline_missed, late, missed, "
-                     "owed, http_error or held");
+                     "owed, hung or held");
 }
 
 // The server cannot filter by the running state.

@@ -223,7 +223,7 @@ TimeZone JobStore::guess_server_zone() const {
 
 Result<std::string> JobStore::carry_out(const jobfile::PoolStep& step) const {
   return warning_of_write(client_.ask("PUT", "/v1/pools/" + net::encode_segment(step.name),
-                                      jobfile::pool_request_body(step.after)));
+                                      jobfile::pool_request_body(step.after, step.before)));
 }
 
 Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const {
@@ -262,7 +262,7 @@ Result<std::vector<std::string>> JobStore::try_out(const jobfile::DestinationSte
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::PoolStep& step) const {
   return warnings_of_dry_run(client_.ask("PUT",
                                          "/v1/dry-run/pools/" + net::encode_segment(step.name),
-                                         jobfile::pool_request_body(step.after)));
+                                         jobfile::pool_request_body(step.after, step.before)));
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::CalendarStep& step) const {

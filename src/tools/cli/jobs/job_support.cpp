@@ -35,13 +35,17 @@ std::string trouble_text(const json::object& job, std::string code) {
   if (code == "pipeline_failed" && !step.empty()) return "pipeline failed at " + step;
   if (code == "blocked" && job.contains("blocked_by"))
     return "blocked by " + text_of(job, "blocked_by");
-  if (code == "http_error")
-    return "HTTP " + text_of(job, "ignored_http_status") + " counted as a success";
   std::ranges::replace(code, '_', ' ');
   return code;
 }
 
 }  // namespace
+
+std::string concurrency_query(const Flags& flags) {
+  if (!flags.has("respect-concurrency")) return "";
+  return flags.is_on("respect-concurrency") ? "&respect_concurrency=true"
+                                            : "&respect_concurrency=false";
+}
 
 std::string job_path(const std::string& name) {
   return "/v1/jobs/" + net::encode_segment(name);

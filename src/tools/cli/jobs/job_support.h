@@ -75,4 +75,7 @@ std::span<const Option> replay_options();
 Result<Reply> cancel_runs(const Flags& flags);
 std::span<const Option> cancel_options();
 
+// The query parameter for --respect-concurrency, with its "&". Empty without the flag.
+std::string concurrency_query(const Flags& flags);
+
 }  // namespace dkron::cli

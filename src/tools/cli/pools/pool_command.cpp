@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "lib/base/text/numbers.h"
+#include "core/state/pools/pool_fields.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
@@ -20,9 +20,10 @@ namespace {
 constexpr std::array kPoolWaitingOptions{
     kApiAddr, Option{"limit", Type::Int, "100", "Maximum number of rows, up to 1000"}};
 constexpr std::array kPoolApplyOptions{
-    kApiAddr, Option{"max-running", Type::Int, "", "Attempts that may run at once; 0 for no limit"},
+    kApiAddr,
+    Option{"max-running", Type::String, "", "Attempts that may run at once, or unlimited"},
     Option{"max-starts-per-second", Type::String, "",
-           "Attempts that may start per second, such as 20 or 0.5; 0 for no limit"},
+           "Attempts that may start per second, such as 20 or 0.5, or unlimited"},
     Option{"max-wait", Type::Duration, "",
            "How long an attempt may wait before it is dropped; 1h for a new pool"}};
 
@@ -77,40 +78,25 @@ Result<Reply> show_waiting(const Flags& flags) {
   return fetch_list(flags, path);
 }
 
-bool has_pool_limit(const json::object& pool, std::string_view field) {
-  const json::value* value = pool.if_contains(field);
-  return value != nullptr && value->is_number() && value->to_number<double>() != 0;
-}
-
-// In other schedulers a limit of 0 pauses the pool, so the user may have wanted the opposite.
-void explain_zero_limits(const Flags& flags, const json::object& before,
-                         const json::object& after) {
-  const std::string name = text_of(after, "name");
-  const std::uint64_t waiting = whole_number(text_of(before, "waiting")).value_or(0);
-  const bool is_paused = after.contains("pause");
-  for (const auto& [flag, field] : {std::pair{"max-running", "max_running"},
-                                    std::pair{"max-starts-per-second", "max_starts_per_second"}}) {
-    if (!flags.has(flag) || has_pool_limit(after, field)) continue;
-    const bool releases_runs = waiting > 0 && has_pool_limit(before, field) && !is_paused;
-    std::string text = std::string("--") + flag + " 0 means no limit";
-    if (releases_runs) text += ", so it no longer holds back " + count_text(waiting, "waiting run");
-    if (!is_paused) text += ". To stop runs from starting, run `dkron pool pause " + name + "`";
-    print_notes(releases_runs ? "warning: " : "note: ", {text});
-  }
-  if (is_paused)
-    print_notes("note: ", {"the pool stays paused until you run `dkron pool resume " + name + "`"});
+Result<json::value> read_pool_limit(const Flags& flags, const std::string& flag) {
+  const std::string text = flags.get(flag, kPoolApplyOptions);
+  if (text == state::kUnlimited) return json::value(text);
+  const auto number = parse(text);
+  if (!number || !number->is_number())
+    return usage_error("--" + flag + " must be a number, or unlimited");
+  if (number->to_number<double>() != 0) return *number;
+  return usage_error(state::zero_limit_text(flags.positional.front(), "--" + flag,
+                                            "use --" + flag + " unlimited"));
 }
 
 Result<Reply> apply_pool(const Flags& flags) {
   const std::string& name = flags.positional.front();
   json::object pool;
-  if (flags.has("max-running"))
-    pool["max_running"] = config::read_int(flags.get("max-running", kPoolApplyOptions));
+  if (flags.has("max-running")) {
+    DK_ASSIGN(pool["max_running"], read_pool_limit(flags, "max-running"));
+  }
   if (flags.has("max-starts-per-second")) {
-    const auto rate = parse(flags.get("max-starts-per-second", kPoolApplyOptions));
-    if (!rate || !rate->is_number())
-      return usage_error("--max-starts-per-second must be a number, such as 20 or 0.5");
-    pool["max_starts_per_second"] = *rate;
+    DK_ASSIGN(pool["max_starts_per_second"], read_pool_limit(flags, "max-starts-per-second"));
   }
   if (flags.has("max-wait")) {
     DK_ASSIGN(const Duration wait, config::read_duration(flags.get("max-wait", kPoolApplyOptions)));
@@ -120,16 +106,16 @@ Result<Reply> apply_pool(const Flags& flags) {
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto stored, client.ask("GET", pool_path(name) + "?consistent=true"));
   const bool is_new = stored.status == 404;
-  json::object before;
   if (!is_new) {
     if (!ApiClient::is_success(stored)) return ApiClient::failure(stored, ErrorCode::Io);
-    DK_ASSIGN(before, object_from(stored.body));
+    DK_ASSIGN(const auto before, object_from(stored.body));
     pool.insert(before.begin(), before.end());
   }
   DK_ASSIGN(const auto after,
             object_from(client.call("PUT", pool_path(name), json::serialize(pool))));
   print_line("pool " + name + (is_new ? " created" : " updated"));
-  explain_zero_limits(flags, before, after);
+  if (after.contains("pause"))
+    print_notes("note: ", {"the pool stays paused until you run `dkron pool resume " + name + "`"});
   return Reply{.data = change_of("pool", name, is_new ? "created" : "updated")};
 }
 
@@ -165,7 +151,7 @@ Command pool_command() {
       {"apply",
        "Create a pool or change its limits",
        "Creates a pool or changes its limits. A limit that you do not give keeps its value.\n"
-       "A limit of 0 means no limit; to stop runs from starting, use `dkron pool pause`.",
+       "`unlimited` removes a limit. To stop runs from starting, use `dkron pool pause`.",
        name,
        kPoolApplyOptions,
        apply_pool,

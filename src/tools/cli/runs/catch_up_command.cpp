@@ -30,6 +30,7 @@ constexpr std::array kCatchUpOptions{
     Option{"until", Type::String, "", "End of the range. By default, now."},
     Option{"latest", Type::Bool, "", "Run only the latest missed time of each job"},
     Option{"include-dependents", Type::Bool, "", "Also run the jobs that depend on each job"},
+    Option{"job-only", Type::Bool, "", "Do not run the jobs that depend on each job"},
     Option{"include-may-have-run", Type::Bool, "",
            "Also run the times whose run or record was lost, which may then run twice"},
     Option{"dismiss", Type::Bool, "", "Run nothing, and dismiss the times that may have run"},
@@ -38,6 +39,24 @@ constexpr std::array kCatchUpOptions{
 
 std::uint64_t missed_number(const json::object& job, std::string_view field) {
   return whole_number(text_of(job, field)).value_or(0);
+}
+
+bool has_chosen_scope(const Flags& flags) {
+  return flags.is_on("include-dependents") || flags.is_on("job-only");
+}
+
+// It comes before the first backfill, so that the same command can be repeated with the choice.
+Result<void> check_catch_up_scope(const Flags& flags, const json::array& jobs) {
+  for (const json::value& value : jobs) {
+    const json::object& job = value.get_object();
+    if (has_chosen_scope(flags) || !is_true(job, "has_dependents") ||
+        missed_number(job, "to_run") == 0)
+      continue;
+    return invalid("job " + text_of(job, "job") +
+                   " has dependent jobs, so nothing was started. Add --include-dependents to run "
+                   "them for each time too, or --job-only to leave them out");
+  }
+  return {};
 }
 
 std::uint64_t times_to_catch_up(const Flags& flags, const json::object& job) {
@@ -135,8 +154,8 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
     text +=
         "UNKNOWN times may have run. To run them anyway, add --include-may-have-run.\n"
         "If they need no run, use --dismiss.\n";
-  if (has_dependents && !flags.is_on("include-dependents"))
-    text += "Dependent jobs run only with --include-dependents.\n";
+  if (has_dependents && !has_chosen_scope(flags))
+    text += "A job with dependent jobs needs --include-dependents or --job-only.\n";
   if (is_true(missed, "paused"))
     text +=
         "The scheduler is paused, so nothing starts. To choose among the PENDING times, run\n"
@@ -174,11 +193,11 @@ Result<json::object> start_catch_up(const Flags& flags, const ApiClient& client,
                                     const json::object& job) {
   const bool includes_uncertain = flags.is_on("include-may-have-run");
   const std::string last = text_of(job, includes_uncertain ? "last" : "last_missed");
-  const json::object request{{"from", flags.is_on("latest") ? last : text_of(job, "first")},
-                             {"to", last},
-                             {"missed_only", true},
-                             {"include_may_have_run", includes_uncertain},
-                             {"include_dependents", flags.is_on("include-dependents")}};
+  json::object request{{"from", flags.is_on("latest") ? last : text_of(job, "first")},
+                       {"to", last},
+                       {"missed_only", true},
+                       {"include_may_have_run", includes_uncertain}};
+  if (has_chosen_scope(flags)) request["include_dependents"] = flags.is_on("include-dependents");
   return object_from(
       client.call("POST", job_path(text_of(job, "job")) + "/backfill", json::serialize(request)));
 }
@@ -268,6 +287,7 @@ Result<Reply> catch_up_jobs(const Flags& flags) {
   std::fflush(stdout);
   int status = 0;
   if (has_choice && times > 0 && !flags.is_on("dry-run")) {
+    DK_TRY(check_catch_up_scope(flags, jobs));
     if (!flags.is_on("yes")) DK_TRY(confirm_bulk("run " + count_text(times, "missed time")));
     status = start_catch_ups(flags, client, as_json, &jobs);
   }
@@ -295,6 +315,8 @@ Command catch_up_command() {
           .output = list_of(kMissedTable),
           .is_ours = true,
           .rules = {{"all", FlagRule::Kind::Excludes, "where"},
+                    {"job-only", FlagRule::Kind::Excludes, "include-dependents"},
+                    {"dismiss", FlagRule::Kind::Excludes, "job-only"},
                     {"dismiss", FlagRule::Kind::Excludes, "latest"},
                     {"dismiss", FlagRule::Kind::Excludes, "include-dependents"},
                     {"dismiss", FlagRule::Kind::Excludes, "include-may-have-run"}}};

@@ -24,7 +24,8 @@ namespace {
 
 constexpr Option kRespectConcurrency{
     "respect-concurrency", Type::Bool, "",
-    "Apply the job's concurrency policy, and fail if it blocks the run"};
+    "Apply the job's concurrency policy, and fail if it blocks the run.\n"
+    "This is the default; --respect-concurrency=false starts the run anyway."};
 constexpr Option kWait{
     "wait", Type::Bool, "",
     "Stream the run's output until it finishes, and exit with status 1 if it fails"};
@@ -316,7 +317,6 @@ Result<ReplayConsent> warn_before_replay(const Flags& flags, const ApiClient& cl
 Result<Reply> start_run(const Flags& flags, const std::string& name, const std::string& action,
                         std::string body) {
   const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
-  const bool respects = config::read_bool(flags.get("respect-concurrency", kReplayOptions));
   const bool is_quiet = config::read_bool(flags.get("quiet", kReplayOptions));
   if (is_quiet && !waits) return usage_error("--quiet requires --wait");
   if (flags.is_on("job-only") && !waits) return usage_error("--job-only requires --wait");
@@ -329,7 +329,7 @@ Result<Reply> start_run(const Flags& flags, const std::string& name, const std::
   const bool streams = waits && !is_quiet && has_capability(client, name, "logs");
   const std::string path = job_path(name) + action +
                            "?wait=" + (waits && !streams ? "true" : "false") +
-                           "&respect_concurrency=" + (respects ? "true" : "false") +
+                           concurrency_query(flags) +
                            (consent.is_confirmed ? "&confirm=true" : "");
   const auto answer =
       waits ? run_to_the_end(client, path, body) : client.ask("POST", path, std::move(body));

@@ -1,8 +1,9 @@
-// SkipWatch: makes skipped times owed when the run that they were skipped for comes to hang.
+// HangWatch: acts when a run that is in the way of others comes to hang.
 //
-// The launch rule owes such a time of a `latest` job only if the run hangs already. A job that is
-// rarely due would otherwise show nothing until its next time. It exists for one leadership, and
-// finds the skips of earlier ones through the runs in progress. Main loop's thread.
+// It makes the times owed that a `latest` job has skipped for that run. The launch rule owes them
+// only if the run hangs already, so a job that is rarely due would show nothing until its next
+// time. It also has the findings of state::review_runs() stored. It exists for one leadership, and
+// finds what earlier ones have left through the runs in progress. Main loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -17,19 +18,21 @@
 
 namespace dkron::runner {
 
-class SkipWatch {
+class HangWatch {
  public:
-  // A job that skips more often is still read only that often.
+  // A job that skips or overlaps more often is still read only that often.
   static constexpr Duration kCheckDelay = seconds(10);
   static constexpr std::size_t kJobsPerRound = 256;
 
-  explicit SkipWatch(const Services& services);
+  explicit HangWatch(const Services& services);
 
   void on_change(const state::InstantsSkipped& change);
+  void on_change(const state::JobChanged& change) { follow(change.summary); }
 
  private:
   struct Verdicts;
 
+  void follow(const state::JobSummary& job);
   void find_jobs_soon();
   // An earlier check of the job stays.
   void check_within(std::uint64_t uid, Duration delay);

@@ -1,11 +1,11 @@
-#include "core/runner/owed/skip_watch.h"
+#include "core/runner/owed/hang_watch.h"
 
 #include <algorithm>
 #include <optional>
 #include <string>
 
 #include "core/state/commands.h"
-#include "core/state/owed/blocking_run.h"
+#include "core/state/owed/hung_runs.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/reasons.h"
 #include "core/state/start/rivals.h"
@@ -14,6 +14,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
+#include "storage/store/keys.h"
 
 namespace dkron::runner {
 namespace {
@@ -42,32 +43,69 @@ Result<std::set<std::uint64_t>> list_blockable_jobs(const store::Reader& reader)
   return uids;
 }
 
-Result<std::optional<state::PendingSkip>> find_skip_of(const store::Reader& reader,
-                                                       std::uint64_t uid, Instant now) {
-  DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
-  if (!job) return std::nullopt;
-  return state::find_pending_skip(reader, *job, now);
-}
-
 }  // namespace
 
-struct SkipWatch::Verdicts {
+struct HangWatch::Verdicts {
   Instant now;
-  std::vector<std::uint64_t> hung{};
-  std::map<std::uint64_t, Duration> delays{};  // Until the other jobs are to be checked again.
+  std::vector<raft::Command> commands{};
+  std::vector<std::uint64_t> changed{};        // The jobs of those commands.
+  std::map<std::uint64_t, Duration> delays{};  // Until jobs are to be checked again.
+
+  Result<void> judge(const store::Reader& reader, std::uint64_t uid) {
+    DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
+    if (!job) return {};
+    DK_ASSIGN(const auto skip, state::find_pending_skip(reader, *job, now));
+    if (skip && skip->hangs_after < now) {
+      store::AdoptOwedCommand command;
+      model::set_time(command.mutable_skips_judged_at(), now);
+      add(uid, state::Kind::AdoptOwed, command);
+    } else if (skip) {
+      check_after(uid, skip->hangs_after);
+    }
+    DK_ASSIGN(const auto review, state::review_runs(reader, *job, now));
+    if (review.changes(job->state)) {
+      store::ReviewRunsCommand command;
+      model::set_time(command.mutable_now(), now);
+      add(uid, state::Kind::ReviewRuns, command);
+    }
+    if (review.again_at) check_after(uid, *review.again_at);
+    return {};
+  }
+
+  template <class Command>
+  void add(std::uint64_t uid, state::Kind kind, Command& command) {
+    command.set_uid(uid);
+    commands.push_back(state::make_command(kind, command));
+    changed.push_back(uid);
+  }
+
+  void check_after(std::uint64_t uid, Instant time) {
+    const Duration delay = time - now + milliseconds(1);
+    Duration& shortest = delays.try_emplace(uid, delay).first->second;
+    shortest = std::min(shortest, delay);
+  }
 };
 
-SkipWatch::SkipWatch(const Services& services) : services_(services) {
+HangWatch::HangWatch(const Services& services) : services_(services) {
   term_.begin();
+  services_.index.visit_notable(Instant(), [this](const state::JobSummary& job) { follow(job); });
   find_jobs_soon();
 }
 
-void SkipWatch::on_change(const state::InstantsSkipped& change) {
+void HangWatch::follow(const state::JobSummary& job) {
+  if (job.has_hung_run && !job.is_running && !job.is_queued) {
+    check_within(job.uid, seconds(1));  // Its mark is stale.
+  } else if (job.has_hung_run || job.has_overlapping_runs || job.is_queued) {
+    check_within(job.uid, kCheckDelay);
+  }
+}
+
+void HangWatch::on_change(const state::InstantsSkipped& change) {
   if (state::has_trait(change.reason, state::kOverlaps)) check_within(change.uid, kCheckDelay);
 }
 
 // Repeats until one attempt has succeeded.
-void SkipWatch::find_jobs_soon() {
+void HangWatch::find_jobs_soon() {
   search_alarm_.after(kCheckDelay, [this] {
     const auto read = [&store = services_.store] { return list_blockable_jobs(*store.snapshot()); };
     const auto then = [this](const Result<std::set<std::uint64_t>>& uids) {
@@ -81,7 +119,7 @@ void SkipWatch::find_jobs_soon() {
   });
 }
 
-void SkipWatch::check_within(std::uint64_t uid, Duration delay) {
+void HangWatch::check_within(std::uint64_t uid, Duration delay) {
   DK_ASSERT(delay >= Duration(0));
   const Duration due = services_.clock.steady() + delay;
   const auto [known, is_new] = due_of_.try_emplace(uid, due);
@@ -91,14 +129,14 @@ void SkipWatch::check_within(std::uint64_t uid, Duration delay) {
   if (checks_.begin()->second == uid) schedule_round();
 }
 
-void SkipWatch::schedule_round() {
+void HangWatch::schedule_round() {
   DK_ASSERT(checks_.size() == due_of_.size());
   if (is_in_round_ || checks_.empty()) return;
   term_.after(std::max(checks_.begin()->first - services_.clock.steady(), Duration(0)),
               [this] { begin_round(); });
 }
 
-void SkipWatch::begin_round() {
+void HangWatch::begin_round() {
   DK_ASSERT(!is_in_round_);
   std::vector<std::uint64_t> uids;
   while (!checks_.empty() && checks_.begin()->first <= services_.clock.steady() &&
@@ -110,14 +148,9 @@ void SkipWatch::begin_round() {
     const auto reader = store.snapshot();
     Verdicts verdicts{now};
     for (const std::uint64_t uid : uids) {
-      const auto skip = find_skip_of(*reader, uid, now);
-      if (!skip) {
-        log::error("scheduler: Cannot read skipped times", {{"error", skip.error()}});
+      if (const auto judged = verdicts.judge(*reader, uid); !judged) {
+        log::error("scheduler: Cannot check for hung runs", {{"error", judged.error()}});
         verdicts.delays[uid] = kCheckDelay;
-      } else if (*skip && (*skip)->hangs_after < now) {
-        verdicts.hung.push_back(uid);
-      } else if (*skip) {
-        verdicts.delays[uid] = (*skip)->hangs_after - now + milliseconds(1);
       }
     }
     return verdicts;
@@ -126,22 +159,15 @@ void SkipWatch::begin_round() {
   if (!term_.read(read, [this](const Verdicts& verdicts) { act_on(verdicts); })) end_round(uids);
 }
 
-void SkipWatch::act_on(const Verdicts& verdicts) {
+void HangWatch::act_on(const Verdicts& verdicts) {
   for (const auto& [uid, delay] : verdicts.delays) check_within(uid, delay);
-  std::vector<raft::Command> commands;
-  for (const std::uint64_t uid : verdicts.hung) {
-    store::AdoptOwedCommand command;
-    command.set_uid(uid);
-    model::set_time(command.mutable_skips_judged_at(), verdicts.now);
-    commands.push_back(state::make_command(state::Kind::AdoptOwed, command));
-  }
-  if (commands.empty()) return end_round({});
-  term_.propose(std::move(commands), [this, hung = verdicts.hung](const auto& outcomes) {
-    end_round(outcomes ? std::vector<std::uint64_t>() : hung);
+  if (verdicts.commands.empty()) return end_round({});
+  term_.propose(verdicts.commands, [this, changed = verdicts.changed](const auto& outcomes) {
+    end_round(outcomes ? std::vector<std::uint64_t>() : changed);
   });
 }
 
-void SkipWatch::end_round(const std::vector<std::uint64_t>& unjudged) {
+void HangWatch::end_round(const std::vector<std::uint64_t>& unjudged) {
   DK_ASSERT(is_in_round_);
   for (const std::uint64_t uid : unjudged) check_within(uid, kCheckDelay);
   is_in_round_ = false;
