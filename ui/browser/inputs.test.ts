@@ -70,26 +70,24 @@ test('a run is repeated as it was, or with changes', async () => {
   await finish(seen);
 });
 
-test('a run by hand starts only alone, or in place of the others, where the job knows of that', async () => {
+test('a manual run follows the concurrency policy, unless the user overrides it', async () => {
   for (const concurrency of ['allow', 'forbid', 'replace']) {
     await server.set(concurrency, 'sleep 600', { concurrency });
     await server.call('POST', `/v1/jobs/${concurrency}/run`);
   }
   const seen = await open('/jobs/allow/show');
   const { page } = seen;
-  const choose = async (name: string, text: string) => {
+  const runNow = async (name: string) => {
     await page.goto(`${server.address}/ui/#/jobs/${name}/show/executions`);
     await page.getByRole('heading', { name }).waitFor();
-    await page.getByRole('button', { name: 'More actions' }).click();
-    await page.getByRole('menuitem', { name: text }).click();
+    await page.getByRole('button', { name: 'Run now' }).click();
   };
-  await choose('forbid', 'Run if no other run is active');
-  await page.getByRole('alert').getByText('forbid was not started:').waitFor();
-  await choose('replace', 'Run and cancel the active run');
+  await runNow('forbid');
+  await page.getByRole('button', { name: 'Run anyway' }).click();
+  await page.getByText('forbid was started.').waitFor();
+  await runNow('replace');
   await page.getByRole('link', { name: 'All runs' }).click();
   await page.getByRole('list', { name: 'Runs' }).getByText('Canceled', { exact: true }).waitFor();
-  await choose('allow', 'Run with inputs …');
-  expect(await page.getByRole('dialog').getByRole('switch').count()).toBe(0);
   await finish(seen);
 });
 

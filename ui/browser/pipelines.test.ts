@@ -89,7 +89,7 @@ test('releasing a hold resumes its runs, and a backfill starts at a step', async
   await press(page, 'Backfill a range …');
   await page.getByLabel('From', { exact: true }).fill('2020-06-01T00:00');
   await page.getByLabel('To', { exact: true }).fill('2021-06-01T00:00');
-  await page.getByLabel('Include dependent jobs').check();
+  await page.getByLabel('Dependent jobs').selectOption('include');
   await page.getByLabel('Start at step').fill('send');
   await press(page, 'Start 1 run');
   await expectSuccesses('send', 3);

@@ -42,7 +42,7 @@ test('a blocked job leads to its pipeline run, which resumes from the failed ste
   await page.getByLabel('From', { exact: true }).fill('2020-06-01T00:00');
   await page.getByLabel('To', { exact: true }).fill('2021-06-01T00:00');
   await page.getByLabel('Missed times only').uncheck();
-  await page.getByLabel('Include dependent jobs').check();
+  await page.getByLabel('Dependent jobs').selectOption('include');
   await page.getByRole('button', { name: 'Start 1 run' }).click();
   await expect.poll(async () => (await stored('publish')).success_count).toBe(2);
   await finish(seen);

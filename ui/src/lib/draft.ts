@@ -33,7 +33,6 @@ const COMPUTED = [
   'held_until',
   'needed_by',
   'waiting_times',
-  'ignored_http_status',
   'troubles',
   'etag',
 ];
@@ -75,14 +74,6 @@ export const CONCURRENCY: [Job['concurrency'], string][] = [
 
 /** Only these look at other runs before one begins; the server takes no scope and no key without them. */
 export const countsOthers = (concurrency = '') => ['forbid', 'queue'].includes(concurrency);
-
-/** What a run by hand can do about the others; nothing where they run beside each other anyway. */
-export const respectText = ({ concurrency }: { concurrency: string }): string =>
-  countsOthers(concurrency)
-    ? 'if no other run is active'
-    : concurrency === 'replace'
-      ? 'and cancel the active run'
-      : '';
 
 export const withConcurrency = (concurrency: Job['concurrency']): Partial<Draft> =>
   countsOthers(concurrency)

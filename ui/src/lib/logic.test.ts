@@ -88,7 +88,7 @@ test('a job with several troubles shows the one that the server ranks first', ()
   const late = { status: 'failed', next: '2025-12-31T23:59:00Z' } as const;
   expect(jobState(job({ ...late, troubles: ['failing', 'late'] }), { now })).toBe('failed');
   expect(jobState(job({ ...late, troubles: ['deadline_missed', 'failing'] }), { now })).toBe('breached');
-  expect(jobState(job({ status: 'success', troubles: ['http_error'] }), { now })).toBe('doubtful');
+  expect(jobState(job({ status: 'success', troubles: ['hung'] }), { now, isRunning: true })).toBe('hung');
   expect(jobState(job({ status: 'success', blocked_by: 'a' }), { now })).toBe('blocked');
 });
 

@@ -38,7 +38,7 @@ export const REASON_TABLE: Record<string, ReasonRow> = {
   },
   "expired": {
     title: "The job had expired",
-    sentence: "the job's expires_at had passed",
+    sentence: "the job's expires_at had passed, or it is ephemeral and had succeeded",
     awaited: "",
     advice: "",
     marksJob: false,

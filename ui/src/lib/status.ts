@@ -23,6 +23,7 @@ export type State =
   | 'unneeded'
   | 'overdue'
   | 'nodeless'
+  | 'hung'
   | 'endangered'
   | 'breached'
   | 'held'
@@ -51,6 +52,7 @@ export const STATE_NAMES: Record<State, string> = {
   unneeded: 'Not needed',
   overdue: 'Overdue',
   nodeless: 'Waiting for a node',
+  hung: 'A run hangs',
   endangered: 'Deadline at risk',
   breached: 'Deadline missed',
   held: 'On hold',
@@ -110,10 +112,10 @@ const TROUBLE_STATES: Record<Trouble, State> = {
   blocked: 'blocked',
   overdue: 'overdue',
   no_node: 'nodeless',
+  hung: 'hung',
   late: 'late',
   missed: 'missed',
   owed: 'owed',
-  http_error: 'doubtful',
 };
 
 /** For a job without `troubles`, as the response to a save gives it. */
@@ -125,14 +127,15 @@ function guessTrouble(job: Job): Trouble | undefined {
   if (job.success_overdue) return 'overdue';
   const lastSuccess = isTime(job.last_success) ? Date.parse(job.last_success) : -Infinity;
   if (isTime(job.last_missed) && Date.parse(job.last_missed) > lastSuccess) return 'missed';
-  return job.ignored_http_status ? 'http_error' : undefined;
+  return undefined;
 }
 
 /** The clock and the newest row of the ledger can say more than these. */
-const MILD_TROUBLES: Trouble[] = ['missed', 'owed', 'http_error'];
+const MILD_TROUBLES: Trouble[] = ['missed', 'owed'];
 
 /** What the job is doing, or else the worst of its troubles as the server ranks them. */
 export function jobState(job: Job, facts: Facts): State {
+  if (job.troubles?.includes('hung')) return 'hung';
   if (facts.isRunning) return 'running';
   if (facts.isWaiting) return job.troubles?.includes('no_node') ? 'nodeless' : 'waiting';
   if (facts.last?.retry_at) return 'retrying';

@@ -12,10 +12,10 @@ export const ATTENTION: [string, State][] = [
   ['blocked', 'blocked'],
   ['overdue', 'overdue'],
   ['no_node', 'nodeless'],
+  ['hung', 'hung'],
   ['late', 'late'],
   ['missed', 'missed'],
   ['owed', 'owed'],
-  ['http_error', 'doubtful'],
   ['held', 'held'],
 ];
 

@@ -10,7 +10,7 @@ import { calendarBody, daysAhead } from '../lib/days';
 import { listOf } from '../lib/draft';
 import { useKept } from '../lib/kept';
 import { messageOf } from '../parts/actions';
-import { TextField } from '../parts/fields';
+import { Switch, TextField } from '../parts/fields';
 import { Icon } from '../parts/icon';
 import { ask, Dialog, tell } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
@@ -66,6 +66,7 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
   );
   const setText = (next: string) => put({ name, text: next });
   const [problem, setProblem] = useState('');
+  const [isComplete, setComplete] = useState(calendar?.complete ?? false);
   const isTaken = !calendar && taken.includes(name);
   const attempt = async (work: () => Promise<{ warning: string }>, done: string) => {
     try {
@@ -91,7 +92,8 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
   const save = (event: React.FormEvent) => {
     event.preventDefault();
     const { body, type } = calendarBody(text);
-    void attempt(() => change('PUT', path(name), body, { 'Content-Type': type }), `${name} was saved.`);
+    const target = path(name) + (isComplete ? '?complete=true' : '');
+    void attempt(() => change('PUT', target, body, { 'Content-Type': type }), `${name} was saved.`);
   };
   return (
     <Dialog title={calendar ? `Calendar ${name}` : 'New calendar'} onClose={onClose}>
@@ -116,6 +118,12 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
             value={text}
             onChange={setText}
             hint="Dates (2026-12-25), ranges (2026-12-28..2026-12-31), or the contents of an .ics file."
+          />
+          <Switch
+            label="The list is complete"
+            value={isComplete}
+            onChange={setComplete}
+            hint="Otherwise, a calendar in use needs attention from 30 days before its end."
           />
           {calendar?.recurrence && (
             <p className="notice warning">

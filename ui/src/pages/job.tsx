@@ -9,7 +9,7 @@ import { useWaiting } from '../api/pools';
 import { useBusy, useJob } from '../api/queries';
 import type { Job } from '../api/types';
 import { dependenciesAddress, namesRun } from '../lib/addresses';
-import { respectText, schedulesOf } from '../lib/draft';
+import { schedulesOf } from '../lib/draft';
 import { isInPipeline, isStep } from '../lib/pipeline';
 import type { Capability } from '../lib/routes';
 import { describeSchedules, parentsOf } from '../lib/words';
@@ -72,21 +72,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
     isHidden: !may(need),
   });
   const items = [
-    ...(hasInputs(job)
-      ? []
-      : [
-          item('trigger', 'play', 'Run with inputs …', () => askRun(job)),
-          ...(respectText(job) && !isStep(job) && !owesEach
-            ? [
-                item(
-                  'trigger',
-                  'play',
-                  `Run ${respectText(job)}`,
-                  () => void actions.run(job.name, undefined, true),
-                ),
-              ]
-            : []),
-        ]),
+    ...(hasInputs(job) ? [] : [item('trigger', 'play', 'Run with inputs …', () => askRun(job))]),
     ...(job.held_since ? [] : [item('toggle', 'lock', 'Hold …', () => setHolding(true))]),
     item('write', 'copy', 'Clone', () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`)),
     ...(hasRuns

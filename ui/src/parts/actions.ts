@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { useNavigate } from 'react-router';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
-import { change, isKnown, jobPath } from '../api/client';
+import { ApiError, change, isKnown, jobPath } from '../api/client';
 import { mayOnJob } from '../api/permissions';
 import type { Job, RunInputs } from '../api/types';
 import { groupAddress } from '../lib/addresses';
@@ -20,6 +20,23 @@ export const useCancelled = cancelled.use;
 
 export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 
+/** Asks before it overrides the job's concurrency policy. Null if the user went back. */
+async function postRun(name: string, rest: string, inputs?: RunInputs) {
+  try {
+    return await change<Job>('POST', jobPath(name, rest), inputs);
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.detail !== 'conflicting_run') throw error;
+  }
+  const isConfirmed = await ask({
+    title: `${name} was not started`,
+    text: 'Another run is in progress, and the job’s concurrency policy does not allow both at once.',
+    action: 'Run anyway',
+    isDangerous: true,
+  });
+  const path = jobPath(name, `${rest}${rest.includes('?') ? '&' : '?'}respect_concurrency=false`);
+  return isConfirmed ? change<Job>('POST', path, inputs) : null;
+}
+
 export function useActions() {
   const client = useQueryClient();
   const navigate = useNavigate();
@@ -27,7 +44,8 @@ export function useActions() {
   /** Starts a run and opens it, unless the user may not read it or has left the page meanwhile. */
   const start = async (name: string, rest: string, inputs?: RunInputs) => {
     const place = window.location.hash;
-    const answer = await change<Job>('POST', jobPath(name, rest), inputs);
+    const answer = await postRun(name, rest, inputs);
+    if (!answer) return null;
     started.set([...started.get(), answer.group]);
     const mayRead = await mayOnJob(name, 'logs').catch(() => false);
     if (answer.group && mayRead && place === window.location.hash) navigate(groupAddress(name, answer.group));
@@ -64,12 +82,8 @@ export function useActions() {
   return {
     attempt,
     confirmed,
-    run: (name: string, inputs?: RunInputs, respectsOthers = false) =>
-      attempt(
-        () => start(name, `/run${respectsOthers ? '?respect_concurrency=true' : ''}`, inputs),
-        `${name} was started.`,
-        `${name} was not started:`,
-      ),
+    run: (name: string, inputs?: RunInputs) =>
+      attempt(() => start(name, '/run', inputs), `${name} was started.`, `${name} was not started:`),
     replay: (name: string, id: string) =>
       attempt(
         async () =>

@@ -69,6 +69,7 @@ const SHAPES: Record<State, string> = {
   unneeded: 'M5.3 8h5.4',
   overdue: 'M8 4.5V8l2.3 1.5',
   nodeless: 'M8 4.5V8l2.3 1.5',
+  hung: 'M8 4.5V8l2.3 1.5',
   endangered: 'M8 4.5V8l2.3 1.5',
   breached: 'M8 4.5V8l2.3 1.5',
   held: 'M6.3 5.5v5M9.7 5.5v5',

@@ -3,7 +3,6 @@ import { useState } from 'react';
 import { useOwed } from '../api/owed';
 import { useMayOnJob } from '../api/permissions';
 import type { Job, RunInputs } from '../api/types';
-import { respectText } from '../lib/draft';
 import { declaredInputs, firstValues, givenInputs, missingInputs } from '../lib/inputs';
 import { useKept } from '../lib/kept';
 import { mustSucceed } from '../lib/must-succeed';
@@ -11,7 +10,7 @@ import { payloadLabel } from '../lib/payload';
 import { isStep } from '../lib/pipeline';
 import { makeStore } from '../lib/store';
 import { useActions } from './actions';
-import { PairsField, Select, Switch, TextField } from './fields';
+import { PairsField, Select, TextField } from './fields';
 import { Icon } from './icon';
 import { Dialog } from './overlay';
 import { askFinish } from './owed-dialogs';
@@ -116,7 +115,6 @@ function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => 
     `run.${job.name}.${JSON.stringify(earlier ?? '')}`,
     () => (isDeclared ? { env: firstValues(job, earlier?.env) } : (earlier ?? {})),
   );
-  const [respects, setRespects] = useState(false);
   const [missing, setMissing] = useState<string[]>([]);
   const [first] = useState(() => missingInputs(job, given.env ?? {})[0]); // Nothing to fill in: one key runs it.
   const put = (change: RunInputs) => {
@@ -132,7 +130,7 @@ function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => 
     const inputs = isDeclared
       ? { env: givenInputs(job, given.env ?? {}) }
       : { env: given.env, args: args?.length ? args : undefined, payload: given.payload || undefined };
-    if (!(await actions.run(job.name, isPlain && !isDeclared ? undefined : inputs, respects))) return;
+    if (!(await actions.run(job.name, isPlain && !isDeclared ? undefined : inputs))) return;
     forgetGiven();
     onClose();
   };
@@ -161,14 +159,6 @@ function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => 
             <Declared job={job} given={given} put={put} missing={missing} first={first} />
           ) : (
             !isPlain && <Free given={given} put={put} executor={job.executor} />
-          )}
-          {respectText(job) && (
-            <Switch
-              label={`Run ${respectText(job)}`}
-              value={respects}
-              onChange={setRespects}
-              hint="Otherwise, the run ignores the job’s concurrency policy."
-            />
           )}
         </div>
         <footer>

@@ -9,6 +9,7 @@ import { isHidden } from '../../lib/pipeline';
 import { useZone } from '../../lib/preferences';
 import { formatTime, inputIn, instantIn, localZone, withZone } from '../../lib/time';
 import { useActions } from '../../parts/actions';
+import { type Dependents, DependentsChoice, includesDependents } from '../../parts/dependents-choice';
 import { Switch, TextField } from '../../parts/fields';
 import { Dialog } from '../../parts/overlay';
 import { WriteButton } from '../../parts/write-button';
@@ -63,20 +64,22 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
   const [from, fromField] = useTime(zone, row?.scheduled_at ?? new Date(end - DAY_MS).toISOString());
   const [to, toField] = useTime(zone, row?.until ?? new Date(end).toISOString());
   const [missedOnly, setMissedOnly] = useState(!row?.may_have_run);
-  const [withDependents, setWithDependents] = useState(false);
+  const [dependents, setDependents] = useState<Dependents>('');
+  const withDependents = dependents === 'include';
+  const hasDependents = !!job.dependent_jobs?.length;
   const [fromStep, setFromStep] = useState('');
   const steps = usePipelineRuns(job.name, 'resumable', withDependents).data?.[0]?.steps.slice(1);
   const [parallel, setParallel] = useState('1');
   const [isStarting, setStarting] = useState(false);
   const isParallelValid = /^[1-9]\d*$/.test(parallel) && Number(parallel) <= MAX_PARALLEL;
   const request =
-    from && to && isParallelValid
+    from && to && isParallelValid && (dependents || !hasDependents)
       ? {
           from,
           to,
           missed_only: missedOnly,
           parallel: Number(parallel),
-          include_dependents: withDependents || undefined,
+          include_dependents: includesDependents(dependents),
           from_step: (withDependents && fromStep) || undefined,
         }
       : null;
@@ -121,14 +124,7 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
             error={isParallelValid ? '' : `Enter a number from 1 to ${MAX_PARALLEL}.`}
             hint="The job’s concurrency policy still applies."
           />
-          {!!job.dependent_jobs?.length && (
-            <Switch
-              label="Include dependent jobs"
-              value={withDependents}
-              onChange={setWithDependents}
-              hint="Also runs the jobs below this one, for each time."
-            />
-          )}
+          {hasDependents && <DependentsChoice value={dependents} onChange={setDependents} />}
           {withDependents && (
             <TextField
               label="Start at step"

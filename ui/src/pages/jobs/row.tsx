@@ -106,8 +106,6 @@ export const JobRow = memo(function JobRow({
             <small>at {job.failed_pipeline_step}</small>
           ) : isFailing && cause ? (
             <small title={cause}>{cause}</small>
-          ) : state === 'doubtful' ? (
-            <small>HTTP {job.ignored_http_status}</small>
           ) : job.blocked_by && !job.disabled ? (
             <small>
               {state !== 'blocked' && 'blocked '}by {job.blocked_by}

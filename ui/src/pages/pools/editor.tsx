@@ -14,6 +14,10 @@ interface Props {
   onClose: () => void;
 }
 
+// The server refuses a typo, which it gets as text.
+const limitOf = (text: string) =>
+  text.trim() === '' ? 'unlimited' : Number.isFinite(Number(text)) ? Number(text) : text;
+
 export function PoolEditor({ pool, taken, onClose }: Props) {
   const client = useQueryClient();
   const [name, setName] = useState(pool?.name ?? '');
@@ -24,8 +28,8 @@ export function PoolEditor({ pool, taken, onClose }: Props) {
   const isTaken = !pool && taken.includes(name);
   const send = async (method: string, done: string, body?: object) => {
     try {
-      const { warning } = await change(method, `v1/pools/${encodeURIComponent(name)}`, body);
-      tell(warning ? `${name} was ${done}: ${warning}.` : `${name} was ${done}.`);
+      await change(method, `v1/pools/${encodeURIComponent(name)}`, body);
+      tell(`${name} was ${done}.`);
       onClose();
     } catch (error) {
       setProblem(messageOf(error));
@@ -41,9 +45,13 @@ export function PoolEditor({ pool, taken, onClose }: Props) {
   // The fields are text, because a number field would turn a typo into "no limit".
   const save = (event: React.FormEvent) => {
     event.preventDefault();
+    if (limitOf(running) === 0 || limitOf(rate) === 0)
+      return setProblem(
+        'A limit cannot be 0. To stop runs from starting, pause the pool. To remove the limit, clear its field.',
+      );
     void send('PUT', 'saved', {
-      max_running: Number(running),
-      max_starts_per_second: Number(rate),
+      max_running: limitOf(running),
+      max_starts_per_second: limitOf(rate),
       max_wait: wait || undefined,
     });
   };
@@ -68,7 +76,7 @@ export function PoolEditor({ pool, taken, onClose }: Props) {
             focus
             value={running}
             onChange={setRunning}
-            hint="A run takes one slot on each of its nodes. 0 means no limit; to stop the pool, pause it."
+            hint="A run takes one slot on each of its nodes."
           />
           <TextField
             label="Maximum starts per second"

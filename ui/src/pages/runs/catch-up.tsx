@@ -6,6 +6,7 @@ import type { ResponseOf } from '../../api/types';
 import { countOf, formatCount } from '../../lib/count';
 import { reasonTitle } from '../../lib/reasons';
 import { messageOf } from '../../parts/actions';
+import { type Dependents, DependentsChoice, includesDependents } from '../../parts/dependents-choice';
 import { Check, Choice, Switch } from '../../parts/fields';
 import { Dialog, tell } from '../../parts/overlay';
 import { Moment } from '../../parts/time';
@@ -59,7 +60,7 @@ export default function CatchUpDialog({
   const { data, error } = useMissed(filter);
   const [excluded, setExcluded] = useState<string[]>([]);
   const [times, setTimes] = useState<'all' | 'latest'>('all');
-  const [withDependents, setWithDependents] = useState(false);
+  const [dependents, setDependents] = useState<Dependents>('');
   const [withUncertain, setWithUncertain] = useState(false);
   const [isDismissing, setDismissing] = useState(false);
   const jobs = data?.jobs ?? [];
@@ -78,7 +79,7 @@ export default function CatchUpDialog({
           from: times === 'all' ? job.first : to,
           to,
           missed_only: true,
-          include_dependents: withDependents && job.has_dependents,
+          include_dependents: job.has_dependents ? includesDependents(dependents) : undefined,
           include_may_have_run: withUncertain,
         }).catch((failure) => failures.set(job.job, messageOf(failure)));
       }
@@ -164,12 +165,7 @@ export default function CatchUpDialog({
           </>
         )}
         {jobs.some((job) => job.has_dependents) && (
-          <Switch
-            label="Include dependent jobs"
-            value={withDependents}
-            onChange={setWithDependents}
-            hint="Also runs the jobs below them, for each time."
-          />
+          <DependentsChoice value={dependents} onChange={setDependents} />
         )}
         {jobs.some((job) => job.may_have_run) && (
           <Switch
@@ -191,7 +187,7 @@ export default function CatchUpDialog({
         )}
         <WriteButton
           className="primary"
-          disabled={total === 0 || start.isPending}
+          disabled={total === 0 || start.isPending || (!dependents && chosen.some((job) => job.has_dependents))}
           onClick={() => start.mutate()}
         >
           {start.isPending ? 'Starting …' : total > 0 ? `Start ${countOf(total, 'run', 'runs')}` : 'Start'}
