@@ -3,6 +3,22 @@
 #include "report.h"
 
 namespace dkron::sim {
+namespace {
+
+// Saves within one minute get the same time, as those of a file that is applied repeatedly do.
+model::Job repeated_timer(const model::Job& drawn, Instant now) {
+  model::Job job;
+  job.name = drawn.name;
+  job.displayname = drawn.displayname;
+  job.executor = drawn.executor;
+  job.executor_config = drawn.executor_config;
+  job.tags = drawn.tags;
+  job.schedule = "@at " + format_rfc3339(Instant::from_unix(now.unix_seconds() / 60 * 60 + 20));
+  job.ephemeral = true;
+  return job;
+}
+
+}  // namespace
 
 void Client::act(state::Control& control) {
   const std::uint64_t kind = random_.below(100);
@@ -24,6 +40,8 @@ void Client::act(state::Control& control) {
                    [](const Result<std::uint32_t>&) {});
   } else {
     state::RunJob request{"", random_.below(2) == 0, random_.below(4) == 0};
+    if (request.respect_concurrency == true && random_.below(2) == 0)
+      request.respect_concurrency.reset();
     request.name = any_name();
     control.submit(request, [this](const Result<state::StartedRun>& run) {
       if (run) runs_.push_back({run->group});
@@ -35,6 +53,7 @@ void Client::set_job(state::Control& control, std::size_t number) {
   model::Job job =
       random_job(random_, {number, "write-" + std::to_string(writes_.size()), clock_.wall(),
                            witness_.cluster_version(), shares_one_key_});
+  if (number + 1 == jobs_ && random_.below(3) != 0) job = repeated_timer(job, clock_.wall());
   const std::size_t i = writes_.size();
   writes_.push_back({job.displayname, Told::Nothing});
   state::WriteOptions options;

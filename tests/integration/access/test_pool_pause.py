@@ -1,4 +1,4 @@
-"""Pausing a pool, and what `pool apply` says about a limit of 0."""
+"""Pausing a pool, and removing its limits."""
 
 import cases
 from golden_schema import call_described
@@ -21,31 +21,28 @@ class PoolPause(AccessTest):
     def pool(self):
         return call_described(self.s, "GET", "/v1/pools/db")
 
-    def test_a_limit_of_zero_says_that_it_releases_the_waiting_runs(self):
+    def test_only_an_explicit_removal_of_the_limit_releases_the_waiting_runs(self):
         self.start()
         self.s.set_job("slow", "sleep 600", pool="db")
         self.addCleanup(self.s.call, "POST", "/v1/jobs/slow/cancel")
         for _ in range(3):
             self.s.call("POST", "/v1/jobs/slow/run")
         eventually(lambda: self.pool()["waiting"] == 2, "two runs wait")
-        applied = self.dkron("pool", "apply", "db", "--max-running=0")
-        self.assertEqual(applied.stdout, "pool db updated\n")
-        self.assertRegex(applied.stderr, "^warning: --max-running 0 means no limit.* 2 waiting runs.*pool pause db")
+        self.assertRegex(self.dkron("pool", "apply", "db", "--max-running=0", status=1).stderr,
+                         "cannot be 0.*dkron pool pause db.*--max-running unlimited")
+        for path in ("/v1/dry-run/pools/db", "/v1/pools/db", "/v1/pools/new"):
+            refused = self.s.call("PUT", path, {"max_running": 0})
+            self.assertEqual(refused.status, 400)
+            self.assertRegex(refused.text, "pool pause.*unlimited")
+        self.assertEqual(self.s.call("PUT", "/v1/pools/db", {"max_wait": "5m"}).status, 409)
+        file = self.s.directory / "pool.yaml"
+        file.write_text("kind: pool\nname: db\nmax_running: 0\n")
+        self.assertIn("cannot be 0", self.dkron("job", "apply", "-f", str(file), status=1).stderr)
+        self.assertEqual(self.s.call("PUT", "/v1/pools/db", self.pool()).status, 200)
+        self.assertEqual(self.pool()["waiting"], 2)
+        file.write_text("kind: pool\nname: db\nmax_running: unlimited\n")
+        self.dkron("job", "apply", "-f", str(file))
         eventually(lambda: self.pool()["running"] == 3, "they start")
-        self.assertRegex(self.dkron("pool", "apply", "db", "--max-running=0").stderr, "^note: .* means no limit")
-        self.assertEqual(self.dkron("pool", "apply", "db", "--max-running=5").stderr, "")
-
-    def test_the_api_warns_when_a_limit_is_removed_while_runs_wait(self):
-        self.start()
-        self.s.set_job("slow", "sleep 600", pool="db")
-        self.addCleanup(self.s.call, "POST", "/v1/jobs/slow/cancel")
-        for _ in range(3):
-            self.s.call("POST", "/v1/jobs/slow/run")
-        eventually(lambda: self.pool()["waiting"] == 2, "two runs wait")
-        expected = "without max_running, the pool no longer holds back 2 waiting runs"
-        self.assertIn(expected, self.s.call("PUT", "/v1/dry-run/pools/db", {}).text)
-        self.assertNotIn("X-Dkron-Warning", self.s.call("PUT", "/v1/pools/db", {"max_running": 1}).headers)
-        self.assertIn(expected, self.s.call("PUT", "/v1/pools/db", {}).headers["X-Dkron-Warning"])
 
     def test_a_pause_is_shown_and_survives_an_edit_a_restart_and_a_restore(self):
         self.start("--enable-prometheus")
@@ -70,7 +67,7 @@ class PoolPause(AccessTest):
     def test_no_attempt_starts_in_a_paused_pool_and_none_is_dropped(self):
         self.start()
         s, gate = self.s, self.s.directory / "gate"
-        self.dkron("pool", "apply", "db", "--max-running=0", "--max-wait=1s")
+        self.dkron("pool", "apply", "db", "--max-running=unlimited", "--max-wait=1s")
         s.set_job("retried", pool="db", retries=1, executor_config={
             "shell": "true", "command": f"test -e {gate} || {{ until test -e {gate}; do sleep 0.1; done; false; }}"})
         s.set_job("manual", pool="db")

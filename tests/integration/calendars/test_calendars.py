@@ -30,6 +30,31 @@ class Calendars(ServerTest):
         self.assertEqual(answer.status, 200, answer.text)
         return answer.json
 
+    def test_a_calendar_in_use_needs_attention_before_it_runs_out(self):
+        server = self.server().start()
+
+        def dkron(*arguments):
+            result = run_dkron(*arguments, "--api-addr", server.address)
+            return result.stdout + result.stderr
+
+        def causes():
+            return [one["cause"] for one in server.get("/v1/attention")["entries"] if one["code"] == "calendars_ending"]
+
+        for name, days in (("open", 29), ("far", 32), ("past", -3), ("unused", 1)):
+            self.put(name, today() + days * DAY, server=server)
+        server.set_job("settle", only_on=["open", "far"], not_on=["past"], **MIDNIGHT)
+        expected = f"calendar open ends on {today() + 29 * DAY}; calendar past ended on {today() - 3 * DAY}"
+        eventually(lambda: causes() == [expected], "both calendars are named")
+        self.assertIn("calendar open ends on", dkron("status"))
+        file = server.directory / "calendar.yaml"
+        file.write_text(f"kind: calendar\nname: past\ncomplete: true\ndates: [{today() - 3 * DAY}]\n")
+        self.assertIn("+ complete: true", dkron("job", "diff", "-f", str(file)))
+        dkron("job", "apply", "-f", str(file))
+        self.assertIn("complete: true", dkron("job", "export"))
+        file.write_text(str(today()))
+        dkron("calendar", "set", "open", str(file), "--complete")
+        eventually(lambda: not causes(), "complete calendars need no attention")
+
     def test_a_change_moves_the_jobs_that_name_it(self):
         s = self.shared
         self.put("holidays", f"{today()}..{today() + 3 * DAY}")

@@ -55,14 +55,12 @@ class Causes(ServerTest):
     def test_a_success_with_an_http_error_says_so(self):
         server = self.server().start()
         job = {"name": "ping", "schedule": "@every 1s", "executor": "http",
-               "executor_config": {"method": "GET", "url": server.address + "/v1/jobs/none"}}
-        saved = server.call("POST", "/v1/jobs", job)
-        self.assertIn("expectCode", saved.headers["X-Dkron-Notice"])
-        self.assertNotIn("X-Dkron-Warning", saved.headers)
+               "executor_config": {"method": "GET", "url": server.address + "/v1/jobs/none", "expectCode": "404"}}
+        self.assertEqual(server.call("POST", "/v1/jobs", job).status, 201)
         execution = server.wait_finished("ping")[0]
         self.assertEqual((execution["success"], execution["http_status"]), (True, 404))
-        eventually(lambda: "ping" in entries(server), "it needs attention")
-        for command in ("status", "runs", "job list", "job executions ping", "job status ping", "job ledger ping",
+        self.assertNotIn("ping", entries(server))
+        for command in ("runs", "job executions ping", "job status ping", "job ledger ping",
                         "job run ping --wait", "job explain ping " + execution["scheduled_at"]):
             self.assertIn("HTTP 404", dkron(server, *command.split()), command)
 

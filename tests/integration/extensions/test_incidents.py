@@ -129,13 +129,13 @@ class Incidents(OwedTest):
         self.assertIn("Other work is owed", receiver.wait_state("resolved", "scheduler_paused")["text"])
 
     @cases.takes(30)
-    def test_the_end_of_an_incident_says_that_delete_after_has_given_up_the_work(self):
+    def test_the_end_of_an_incident_says_that_a_deletion_has_given_up_the_work(self):
         receiver = self.destination()
         self.work.fail("timer")
-        self.add("timer", schedule=soon(2), delete_after="15s")
+        self.add("timer", schedule=soon(2), delete_after="1s")
+        receiver.wait_state("open", "job/timer")
+        self.dkron("job", "delete", "timer")
         self.assertIn("given up", receiver.wait_state("resolved", "job/timer")["text"])
-        brief = self.node.call("POST", "/v1/jobs", {"name": "brief", "schedule": soon(600), "delete_after": "1s"})
-        self.assertIn("before its incident", brief.headers["X-Dkron-Notice"])
 
     @cases.takes(45)
     def test_a_brief_resume_does_not_resolve_a_pause(self):

@@ -102,13 +102,6 @@ class Notices(ServerTest):
         for flags in (["--env=A"], ["--env=A=1", "--env=A=2"], ["--parent=a"], ["--header=A: b"]):
             self.assertIn(flags[0].split("=")[0], self.dkron(*create, "d", *flags, "--", "true", status=1))
 
-    def test_a_shared_key_that_can_skip_every_time_gets_a_notice(self):
-        for concurrency in ("forbid", "queue"):
-            saved = self.node.call("POST", "/v1/jobs", {
-                "name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"},
-                "concurrency": concurrency, "concurrency_key": "db"})
-            self.assertEqual("holds the concurrency_key" in str(saved.headers), concurrency == "forbid")
-
     def test_a_time_on_a_closed_day_moves_in_every_view(self):
         closed = datetime.datetime.now(datetime.timezone.utc).date() + 3 * DAY
         past = closed - 14 * DAY

@@ -107,15 +107,28 @@ class Owed(OwedTest):
         self.assertEqual([line[0] for line in self.work.done()], ["report"])
         self.wait_green()
 
-    def test_a_timer_that_another_run_excludes_is_owed(self):
+    def test_a_timer_that_waits_for_a_key_beyond_its_window_is_owed(self):
         shared = {"concurrency": "forbid", "concurrency_key": "db"}
         self.node.set_job("long", "sleep 600", **shared)
         self.node.run("long", wait=False)
-        self.add("once", schedule=soon(2), **shared)
+        self.add("once", schedule=soon(2), missed_runs={"policy": "latest", "window": "5s"}, **shared)
         self.wait_owed(1)
         self.dkron("job", "cancel", "long")
         self.dkron("owed", "finish", "once", "--wait")
         self.assertEqual([line[0] for line in self.work.done()], ["once"])
+
+    def test_a_step_gets_the_time_of_its_pipeline_run_and_a_backfill_needs_a_choice(self):
+        self.add("export", schedule=soon(2))
+        self.node.set_job("step", "printenv DKRON_SCHEDULED_AT", parent_job="export")
+        self.assertEqual(self.node.wait_finished("step")[0]["output"].strip(),
+                         self.node.ledger("export")[0]["scheduled_at"])
+        self.add("export", **DAILY)
+        backfill = ["job", "backfill", "export", "--from", day(0), "--to", day(0)]
+        self.assertRegex(self.dkron(*backfill, status=1), "--include-dependents.*--job-only")
+        times = {"from": "2020-01-01T00:00:00Z", "to": "2020-01-03T00:00:00Z"}
+        self.assertEqual(self.node.call("POST", "/v1/jobs/export/backfill", times).status, 400)
+        self.dkron(*backfill, "--job-only", "--wait")
+        self.assertEqual(len(self.node.executions("step")), 1)
 
     def test_a_deadline_has_the_advice_of_its_owed_time(self):
         self.work.fail("load")
@@ -154,7 +167,7 @@ class Owed(OwedTest):
         self.node.set_job("export", **export, schedule=schedule, timezone="UTC")
         eventually(lambda: self.node.executions("page"), "the handler keeps the pipeline run open")
         repaired.touch()
-        self.dkron("job", "backfill", "export", "--from", stamp(due), "--to", stamp(due), "--wait")
+        self.dkron("job", "backfill", "export", "--from", stamp(due), "--to", stamp(due), "--job-only", "--wait")
         self.assertIn("--value file=VALUE",
                       self.dkron("pipeline", "mark", "export", "--done", "--reason", "backfilled", status=1))
 
@@ -203,7 +216,6 @@ class Owed(OwedTest):
         self.work.fail("load")
         self.add("load", schedule=soon(2), delete_after="1h")
         self.wait_owed(1)
-        self.assertIn("delete_after deletes the job", self.dkron("status"))
         self.assertIn("still owed 1 scheduled time", self.dkron("job", "delete", "load"))
         eventually(lambda: "\ndkron_owed_times_deleted_total 1\n" in self.node.call("GET", "/metrics").text,
                    "its count")
@@ -228,7 +240,7 @@ class Owed(OwedTest):
         self.work.repair()
         self.assertIn("Finished.", self.dkron("owed", "finish", "once", "--wait"))
         self.assertEqual(self.work.done(), self.work.expected(["once"], map(stamp, range(first, first + 3))))
-        self.assertEqual(self.node.call("GET", "/v1/jobs/once").status, 404)
+        eventually(lambda: self.node.call("GET", "/v1/jobs/once").status == 404, "the job is deleted")
         self.assertIn("\ndkron_owed_times_deleted_total 0\n", self.node.call("GET", "/metrics").text)
 
     def test_the_advice_finishes_a_root_outside_its_period_and_repeats_no_step(self):

@@ -49,7 +49,7 @@ class Repairs(OwedTest):
         self.work.fail("send")
         self.backfill("export", 1, "--include-dependents")
         self.work.fail("export")
-        self.backfill("export", 1)
+        self.backfill("export", 1, "--job-only")
         self.work.repair()
         self.assertIn("a backfill of export is undone too", self.dkron("status"))
         self.assertIn("then repeats export", self.dkron("owed", "finish", "export", "--wait"))
@@ -63,7 +63,7 @@ class Repairs(OwedTest):
         self.work.fail("pdf")
         self.backfill("export", 1, "--include-dependents")
         self.assertNotIn("uses the values", self.dkron("owed", "finish", "export", "--dry-run"))
-        self.backfill("export", 1)
+        self.backfill("export", 1, "--job-only")
         self.assertIn("uses the values of the first run", self.dkron("owed", "finish", "export", "--dry-run"))
         self.assertIn("values of the first run",
                       self.dkron("job", "backfill", "export", "--from", day(0), "--to", day(0), "--from-step=pdf"))
@@ -127,7 +127,7 @@ class Repairs(OwedTest):
         self.work.fail("export")
         self.backfill("export", 1, "--include-dependents")
         self.work.repair()
-        self.backfill("export", 1)
+        self.backfill("export", 1, "--job-only")
         self.backfill("export", 1, "--from-step", "pdf")
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send"], [day(0)]))
@@ -142,7 +142,7 @@ class Repairs(OwedTest):
         self.dkron("job", "release", "export")
         at = self.node.get("/v1/owed")["entries"][0]["last"]
         backfill = ["job", "backfill", "export", "--from", at, "--to", at]
-        self.dkron(*backfill, "--wait")
+        self.dkron(*backfill, "--job-only", "--wait")
         self.assertIn("run before their parents", self.dkron(*backfill, "--from-step", "pdf", "--dry-run"))
 
     def test_a_failed_replay_of_an_owed_time_gets_no_advice_of_its_own(self):

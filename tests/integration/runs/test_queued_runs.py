@@ -108,7 +108,7 @@ class QueuedRuns(PipelineTest):
     def test_a_cancellation_names_a_backfill_that_has_no_run_just_now(self):
         self.step("root", schedule="@yearly", timezone="UTC")
         self.dkron("scheduler pause")
-        self.dkron("job backfill root --from=2020-01-01 --to=2021-01-01")
+        self.dkron("job backfill root --from=2020-01-01 --to=2021-01-01 --job-only")
         self.assertIn("dkron job backfill root --cancel", self.dkron("job cancel --all").stderr)
 
     def test_a_cancellation_names_what_starts_further_runs(self):

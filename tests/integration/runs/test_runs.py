@@ -187,11 +187,16 @@ class Runs(ServerTest):
         s.run("busy1", wait=False)
         busy = eventually(lambda: s.get("/v1/busy"), "the run is shown as busy")
         self.assertEqual(busy[0]["job_name"], "busy1")
-        answer = s.call("POST", "/v1/jobs/busy1/run?respect_concurrency=true")
-        self.assertEqual(answer.status, 409)
+        answer = s.call("POST", "/v1/jobs/busy1/run")
+        self.assertEqual((answer.status, answer.headers["X-Dkron-Error-Detail"]), (409, "conflicting_run"))
+        self.assertIn("--respect-concurrency=false", run_dkron("job", "run", "busy1", "--api-addr", s.address).stderr)
+        s.set_job("busy1", concurrency="forbid")
+        self.assertEqual(
+            run_dkron("job", "run", "busy1", "--respect-concurrency=false", "--api-addr", s.address).returncode, 0)
+        s.wait_finished("busy1")
         with open(fifo, "w") as out:
             out.write("done")
-        self.assertEqual(s.wait_finished("busy1")[0]["output"], "done")
+        self.assertIn("done", [one.get("output") for one in s.wait_finished("busy1", 2)])
 
     def test_long_output_keeps_its_end_and_says_so(self):
         s = self.shared

@@ -68,7 +68,6 @@ TABLE = [Line(*line) for line in [
     ("*", "*", "*/exit_code", ABSENT, "*", OURS),
     ("*", "*", "*/cause", ABSENT, "*", OURS),
     ("http.*", "*", "*/http_status", ABSENT, "*", OURS),
-    ("http.not_found_no_expect", "*", "/ignored_http_status", ABSENT, "404", OURS),
     ("*", "*", "*/timed_out", ABSENT, "true", OURS),
     ("output.*", "*", "*/output_bytes", ABSENT, "*", OURS),
     ("output.*", "*", "*/output_truncated", "false", "true", "a list also tells of outputs of which only the end is stored"),

@@ -264,12 +264,26 @@ class InheritancePromise final : public PipelinePromise {
   std::map<std::int64_t, Values> received_;  // By group.
 };
 
+// Every attempt of a step is given the scheduled time of its pipeline run.
+class StepTimePromise final : public PipelinePromise {
+  void check(const Transition& t) override {
+    if (t.is_recall() || !t.after.run.has_scheduled_at()) return;
+    for (const auto& [name, run] : t.launched) {
+      if (run.is_recalled() || run.targets().empty()) continue;
+      t.expect(state::attempt_of(nullptr, run, 0, nullptr).given_time() ==
+                   model::get_time(t.after.run.scheduled_at()),
+               name, "a step is not given the scheduled time of its pipeline run");
+    }
+  }
+};
+
 }  // namespace
 
 void add_launch_promises(PipelinePromises* promises) {
   promises->emplace("repeat", std::make_unique<RepeatPromise>());
   promises->emplace("turn", std::make_unique<TurnPromise>());
   promises->emplace("step-order", std::make_unique<StepOrderPromise>());
+  promises->emplace("step-time", std::make_unique<StepTimePromise>());
   promises->emplace("active-runs", std::make_unique<ActiveRunsPromise>());
   promises->emplace("inheritance", std::make_unique<InheritancePromise>());
 }

@@ -67,7 +67,8 @@ class BusyPipelines {
     job.tags = one_in(4) ? model::StringMap{{"host", "node1"}}
                          : model::StringMap{{"pool", one_in(6) ? "main:2" : "main:1"}};
     job.concurrency = pick({"allow", "allow", "allow", "queue", "queue", "forbid", "replace"});
-    if (job.concurrency == "queue" && one_in(3)) job.concurrency_key = "one";
+    if ((job.concurrency == "queue" || job.concurrency == "forbid") && one_in(3))
+      job.concurrency_key = "one";
     if (one_in(4)) job.pool = "small";
     if (one_in(4)) job.retries = 1;
     if (one_in(6)) job.max_run_time = seconds(3);
@@ -127,6 +128,7 @@ class BusyPipelines {
 
   void run_job(std::size_t number) {
     state::RunJob request{job_name(number)};
+    if (one_in(2)) request.respect_concurrency = false;
     if (one_in(2)) {
       request.inputs =
           std::make_shared<model::RunInputs>(model::RunInputs{{{kUserValueName, "given"}}, {}, {}});

@@ -88,6 +88,8 @@ std::unique_ptr<Promise> make_order_promise(const Scene& scene);
 std::unique_ptr<Promise> make_backlog_order_promise(const Scene& scene);
 std::unique_ptr<Promise> make_deadline_promise(const Scene& scene);
 std::unique_ptr<Promise> make_needs_promise(const Scene& scene);
+std::unique_ptr<Promise> make_exclusion_promise(const Scene& scene);
+std::unique_ptr<Promise> make_deletion_promise(const Scene& scene);
 std::unique_ptr<Promise> make_due_preview_promise(const Scene& scene);
 std::unique_ptr<Promise> make_resume_preview_promise(const Scene& scene);
 

@@ -19,6 +19,8 @@ StartPromises::StartPromises(const SimTime& time, const store::Reader& reader)
   promises_["backlog-order"] = make_backlog_order_promise(scene_);
   promises_["deadline"] = make_deadline_promise(scene_);
   promises_["needs"] = make_needs_promise(scene_);
+  promises_["exclusion"] = make_exclusion_promise(scene_);
+  promises_["deletion"] = make_deletion_promise(scene_);
   promises_["due-preview"] = make_due_preview_promise(scene_);
   promises_["resume-preview"] = make_resume_preview_promise(scene_);
   auto values = std::make_unique<ValuesPromise>(scene_);
