@@ -85,8 +85,10 @@ Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
                                  "/v1/calendars/" + auth::as_one_segment(exchange->parameter(0))}));
   return on_worker(services, exchange, [&services](const ExchangePtr& e) -> Reply {
     DK_ASSIGN(auto calendar, model::parse_calendar(e->request().body, services.clock.wall()));
-    return on_loop(services, e, [&services, warnings = std::move(calendar.warnings)] {
-      return answer_dry_run(services, state::requirement_of(state::Kind::SetCalendar), warnings);
+    const auto needed =
+        state::requirement_of_calendar(e->find_flag("complete").value_or(calendar.is_complete));
+    return on_loop(services, e, [&services, needed, warnings = std::move(calendar.warnings)] {
+      return answer_dry_run(services, needed, warnings);
     });
   });
 }
