@@ -99,8 +99,8 @@ void add_run_changes(const model::Job& job, DefaultChanges* changes) {
     changes->push_back({Changes, "a lost attempt is owed instead of retried",
                         "to retry it, set retry_on to 1-255, timeout and lost"});
   }
-  if (job.concurrency == "forbid") {
-    changes->push_back({Changes, "a manual run is refused while another run is in progress",
+  if (is_exclusive || job.concurrency == "replace") {
+    changes->push_back({Changes, "a manual run follows its concurrency policy",
                         "to overlap it, send respect_concurrency=false"});
   }
   if (job.concurrency == "forbid" && !job.concurrency_key.empty()) {
@@ -108,8 +108,8 @@ void add_run_changes(const model::Job& job, DefaultChanges* changes) {
                         "give it a missed-run window that covers the other job"});
   }
   if (job.concurrency == "allow" || job.concurrency.empty()) {
-    changes->push_back({ChangesAll, "it needs attention while a run hangs",
-                        "set max_run_time or a timeout"});
+    changes->push_back(
+        {ChangesAll, "it needs attention while a run hangs", "set max_run_time or a timeout"});
   }
   if (job.ephemeral || job.delete_after > Duration(0)) {
     changes->push_back({Changes, "it is not deleted while it owes work, nor repeated afterwards",
@@ -135,7 +135,8 @@ std::vector<DefaultChange> find_default_changes(const model::Job& job, const Tim
                                                 Instant now) {
   JobPair pair{job, job};
   pair.before.has_former_defaults = true;
-  model::settle_defaults({.timezone = "Local"}, nullptr, model::JobOrigin::CarriedOver, &pair.after);
+  model::settle_defaults({.timezone = "Local"}, nullptr, model::JobOrigin::CarriedOver,
+                         &pair.after);
   DefaultChanges changes;
   if (pair.after.nodes != job.nodes) {
     changes.push_back({Written, "it gets nodes: all, so it keeps running on every node",

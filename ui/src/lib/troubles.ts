@@ -16,6 +16,7 @@ export const ATTENTION: [string, State][] = [
   ['late', 'late'],
   ['missed', 'missed'],
   ['owed', 'owed'],
+  ['drops_setting', 'doubtful'],
   ['held', 'held'],
 ];
 

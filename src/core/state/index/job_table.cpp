@@ -17,8 +17,8 @@ std::uint32_t notable_from(const JobSummary& job) {
   const bool is_notable = job.status > Status::Success || job.owes || job.is_held ||
                           job.is_queued || job.is_auto_disabled || job.is_blocked ||
                           job.has_failed_pipeline || job.is_overdue || job.is_deadline_at_risk ||
-                          job.has_missed_deadline || job.has_hung_run || job.waits_for_node ||
-                          job.last_missed > job.last_success;
+                          job.has_missed_deadline || job.has_hung_run || job.drops_setting ||
+                          job.waits_for_node || job.last_missed > job.last_success;
   if (is_notable) return 0;
   return job.next.is_zero() ? UINT32_MAX : clamped_seconds(job.next);
 }

@@ -32,8 +32,9 @@ TEST(JobDefaults, a_new_job_runs_on_one_node_and_a_carried_over_one_on_all) {
   EXPECT_EQ(settled_job("", nullptr, JobOrigin::CarriedOver).nodes, "all");
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "web"})")), std::nullopt);
   EXPECT_EQ(settled_job(kPipedShell).executor_config->at("pipefail"), "true");
-  EXPECT_EQ(settled_job(kPipedShell, nullptr, JobOrigin::CarriedOver).executor_config->at("pipefail"),
-            "false");
+  EXPECT_EQ(
+      settled_job(kPipedShell, nullptr, JobOrigin::CarriedOver).executor_config->at("pipefail"),
+      "false");
 }
 
 TEST(JobDefaults, an_update_keeps_what_was_written_also_before_the_adoption) {
@@ -56,9 +57,9 @@ TEST(JobDefaults, tags_keep_their_meaning_in_an_update) {
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "db:3"})", &two)), 3U);
   std::optional<StringMap> copy;
   EXPECT_EQ(counted_tags(two, &copy), (StringMap{{"kind", "web:2"}}));
-  for (const char* fields : {R"("nodes": 0)", R"("nodes": "some")", R"("nodes": 1.5)",
-                             R"("nodes": 1, "tags": {"a": "b:2"})",
-                             R"("nodes": "all", "placement": "sticky")"})
+  for (const char* fields :
+       {R"("nodes": 0)", R"("nodes": "some")", R"("nodes": 1.5)",
+        R"("nodes": 1, "tags": {"a": "b:2"})", R"("nodes": "all", "placement": "sticky")"})
     EXPECT_FALSE(validate(job_with(fields), TimeZone::utc())) << fields;
 }
 

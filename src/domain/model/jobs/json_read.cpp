@@ -427,7 +427,8 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
                                            : std::string(key.raw().substr(1, kNameLimitBytes)));
     if (find_job_field(name) == nullptr) {
       // The ID repeats the name, and the API adds a job's troubles on request.
-      if (name != "id" && name != "troubles") ignored->add_unknown(name, entry);
+      // Exports of release 1.3.0 can have the last of these.
+      if (name != "id" && name != "troubles" && name != "ignored_http_status") ignored->add_unknown(name, entry);
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);
     }

@@ -149,6 +149,9 @@ Result<JobAdvice> JobAdviser::advise_unheld(const state::FoundJob& job, Trouble 
     case Trouble::Late: return on_delay(state);
     case Trouble::Missed: return on_missed_time(job);
     case Trouble::Hung: return advise_on_hung_run(context_, job);
+    case Trouble::DropsSetting:
+      return JobAdvice{job.definition.dropped_setting(), "edit",
+                       "Correct it with " + job_command("edit", state)};
     case Trouble::Owed: break;
   }
   return JobAdvice{"a scheduled time is still undone", "finish",

@@ -8,6 +8,7 @@
 #include "core/state/command_table.h"
 #include "core/state/definitions/cluster_defaults.h"
 #include "core/state/definitions/job_rows.h"
+#include "core/state/jobs/finished_jobs.h"
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
@@ -131,6 +132,8 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
   if (!admitted.passed_time.is_zero()) job.next = admitted.passed_time;
+  if (!stored && origin == model::JobOrigin::Request)
+    DK_TRY(state::check_not_finished(reader, job.name, job.next));
   return review_job(services, job);
 }
 

@@ -26,7 +26,8 @@ enum class Trouble : std::uint8_t {
   Hung,
   Late,
   Missed,
-  Owed
+  Owed,
+  DropsSetting
 };
 
 struct TroubleKind {
@@ -49,6 +50,7 @@ inline constexpr auto kTroubleKinds = std::to_array<TroubleKind>({
     {Trouble::Late, "late", "Late"},
     {Trouble::Missed, "missed", "Missed a run"},
     {Trouble::Owed, "owed", "Work owed"},
+    {Trouble::DropsSetting, "drops_setting", "A setting is dropped"},
 });
 
 // A job is late if a time before `late_before` has no outcome. With the zero time, none is.
@@ -71,6 +73,7 @@ inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant l
     case Trouble::Missed:
       return is_enabled && !job.is_miss_settled && job.last_missed > job.last_success;
     case Trouble::Owed: return job.owes;
+    case Trouble::DropsSetting: return is_enabled && job.drops_setting;
   }
   return false;
 }

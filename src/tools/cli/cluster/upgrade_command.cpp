@@ -42,7 +42,8 @@ constexpr std::pair<const char*, const char*> kClientChanges[] = {
     {"a prune is refused for a job that owes work, and only --set puts a new job into a set",
      "dismiss what you give up"},
     {"a token needs a policy", "add --policy default"},
-    {"0 slots no longer remove the limit of a pool", "remove it explicitly"},
+    {"0 slots no longer remove the limit of a pool", "write unlimited"},
+    {"a script of a step always gets DKRON_SCHEDULED_AT", "do not rely on an empty value"},
     {"commands fail on a redirect or a sign-in page", "use the final address"},
     {"a restore as a new cluster starts paused", "run `dkron scheduler resume`"}};
 
@@ -84,7 +85,8 @@ Result<void> add_access_changes(const ApiClient& client, std::span<const model::
                       .policies = texts_in(one, "policies"),
                       .is_session = is_true(one, "session")});
   }
-  for (const AccessChange& one : find_access_changes(policies, tokens, jobs, executors_for_checks()))
+  for (const AccessChange& one :
+       find_access_changes(policies, tokens, jobs, executors_for_checks()))
     (*report)[{{Effect::Changes, one.change, one.step}, one.kind}].push_back(one.name);
   return {};
 }
@@ -101,7 +103,8 @@ Result<void> add_stored_changes(const ApiClient& client, UpgradeReport* report) 
     std::vector<DefaultChange> changes = migrate::find_default_changes(job, zone, now);
     changes.append_range(migrate::find_drop_changes(job, executors_for_checks()));
     if (value.get_object().contains("ignored_http_status")) {
-      changes.push_back({Effect::Fails, "its last run got a status of 400 or above, which will fail",
+      changes.push_back({Effect::Fails,
+                         "its last run got a status of 400 or above, which will fail",
                          "repair the endpoint, or add that status to expectCode"});
     }
     for (DefaultChange& change : changes) (*report)[{std::move(change), "job"}].push_back(job.name);
@@ -190,26 +193,26 @@ Result<Reply> check_upgrade(const Flags& flags) {
 }  // namespace
 
 Command upgrade_command() {
-  return {
-      .name = "upgrade",
-      .summary = "Prepare an upgrade of a cluster",
-      .description = "",
-      .operands = {},
-      .options = {},
-      .run = nullptr,
-      .commands = {{.name = "check",
-                    .summary = "List what an upgrade to this release will change",
-                    .description =
-                        "Run it with the new program against a cluster of the previous release, as\n"
-                        "an administrator. Each FILE is the configuration file of a node. It lists\n"
-                        "the jobs, policies, tokens and settings whose behavior will change, and\n"
-                        "changes nothing. The exit status is 1 if a node would not start or a job\n"
-                        "would begin to fail, and 2 on an error. JSON has all names.",
-                    .operands = {"[FILE...]"},
-                    .options = kPlainOptions,
-                    .run = check_upgrade,
-                    .error_status = 2}},
-      .is_ours = true};
+  return {.name = "upgrade",
+          .summary = "Prepare an upgrade of a cluster",
+          .description = "",
+          .operands = {},
+          .options = {},
+          .run = nullptr,
+          .commands =
+              {{.name = "check",
+                .summary = "List what an upgrade to this release will change",
+                .description =
+                    "Run it with the new program against a cluster of the previous release, as\n"
+                    "an administrator. Each FILE is the configuration file of a node. It lists\n"
+                    "the jobs, policies, tokens and settings whose behavior will change, and\n"
+                    "changes nothing. The exit status is 1 if a node would not start or a job\n"
+                    "would begin to fail, and 2 on an error. JSON has all names.",
+                .operands = {"[FILE...]"},
+                .options = kPlainOptions,
+                .run = check_upgrade,
+                .error_status = 2}},
+          .is_ours = true};
 }
 
 }  // namespace dkron::cli

@@ -202,6 +202,10 @@ Result<std::size_t> try_steps(const JobStore& store, std::string_view noun,
     const auto warnings = store.try_out(step);
     if (!warnings && warnings.error().code != ErrorCode::Io) return fail(warnings.error());
     const std::string label = step_label(noun, step) + ": ";
+    if (!warnings && warnings.error().detail == ErrorDetail::AlreadySucceeded) {
+      print_line(step_label(noun, step) + " would be skipped: it has already run");
+      continue;
+    }
     if (!warnings) {
       print_notes("error: ", {label + warnings.error().message});
       ++refused;

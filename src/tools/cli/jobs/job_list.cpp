@@ -165,7 +165,7 @@ Result<std::string> status_query(const std::string& status) {
   if (std::ranges::contains(kResults, status)) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
       {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
-       "deadline_missed", "no_node", "hung", "late", "missed", "owed", "held"});
+       "deadline_missed", "no_node", "hung", "late", "missed", "owed", "drops_setting", "held"});
   if (std::ranges::contains(kReasons, status)) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
