@@ -112,6 +112,8 @@ dkron_integration_test(job_files TIMEOUT 180
 dkron_integration_test(job_convert TIMEOUT 180 SOURCES tools/jobfile tools/cli/jobs lib/cron)
 dkron_integration_test(job_create TIMEOUT 180 SOURCES tools/jobfile tools/cli/jobs)
 dkron_integration_test(safe_defaults TIMEOUT 180 SOURCES tools/jobfile tools/cli/jobs lib/cron)
+dkron_integration_test(job_defaults TIMEOUT 180
+  SOURCES domain/model/jobs core/needs extensions/executor roles/leader/jobs tools/jobfile tools/cli/jobs)
 dkron_integration_test(demo TIMEOUT 300 SOURCES tools/cli/demo examples/jobs)
 dkron_integration_test(timers TIMEOUT 120
   SOURCES core/scheduler core/runner/expiry core/state/jobs domain/model/jobs)

@@ -5,6 +5,7 @@ import shutil
 import unittest
 
 import cases
+from changed_defaults import ChangedDefaults  # noqa: F401 (its cases run with those of this file)
 from cluster import ClusterTest
 from harness import eventually
 from hooks import Hook, wait_queue

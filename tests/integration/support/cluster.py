@@ -43,6 +43,12 @@ class Node(Server):
     def rpc(self):
         return f"{self.ip}:6868"
 
+    def set_job(self, name, command="true", **members):
+        """Unless it says otherwise, the job runs on every node."""
+        if "nodes" not in members:
+            members.setdefault("tags", {"role": "dkron"})
+        return super().set_job(name, command, **members)
+
     def dkron(self, *arguments):
         """A command that asks this node."""
         return run_dkron(*arguments, "--rpc-addr", self.rpc, prefix=self.prefix)

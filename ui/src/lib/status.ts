@@ -24,6 +24,7 @@ export type State =
   | 'overdue'
   | 'nodeless'
   | 'hung'
+  | 'lossy'
   | 'endangered'
   | 'breached'
   | 'held'
@@ -53,6 +54,7 @@ export const STATE_NAMES: Record<State, string> = {
   overdue: 'Overdue',
   nodeless: 'Waiting for a node',
   hung: 'A run hangs',
+  lossy: 'A setting is dropped',
   endangered: 'Deadline at risk',
   breached: 'Deadline missed',
   held: 'On hold',
@@ -116,6 +118,7 @@ const TROUBLE_STATES: Record<Trouble, State> = {
   late: 'late',
   missed: 'missed',
   owed: 'owed',
+  drops_setting: 'lossy',
 };
 
 /** For a job without `troubles`, as the response to a save gives it. */

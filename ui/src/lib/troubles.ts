@@ -16,7 +16,7 @@ export const ATTENTION: [string, State][] = [
   ['late', 'late'],
   ['missed', 'missed'],
   ['owed', 'owed'],
-  ['drops_setting', 'doubtful'],
+  ['drops_setting', 'lossy'],
   ['held', 'held'],
 ];
 

@@ -70,6 +70,7 @@ const SHAPES: Record<State, string> = {
   overdue: 'M8 4.5V8l2.3 1.5',
   nodeless: 'M8 4.5V8l2.3 1.5',
   hung: 'M8 4.5V8l2.3 1.5',
+  lossy: 'M8 4.5v4M8 11v.5',
   endangered: 'M8 4.5V8l2.3 1.5',
   breached: 'M8 4.5V8l2.3 1.5',
   held: 'M6.3 5.5v5M9.7 5.5v5',
