@@ -64,7 +64,7 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->drops_setting = !definition.dropped_setting().empty();
   summary->has_pool = !definition.pool().empty();
   summary->is_one_off = has_fixed_times(definition);
-  summary->lane = lane_of(definition);
+  summary->lane = lane_of(definition) & JobFlags::kLaneMask;
   summary->node_window_s =
       static_cast<std::uint32_t>(std::chrono::ceil<seconds>(node_window_of(definition)).count());
 }

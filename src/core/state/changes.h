@@ -65,7 +65,8 @@ struct JobFlags {
   bool is_failure_settled : 1 = false;
   bool is_miss_settled : 1 = false;
   // Jobs that compete for the same capacity have the same lane; see runner::DueQueue.
-  std::uint32_t lane = 0;
+  static constexpr std::uint32_t kLaneMask = 0xff'ffff;
+  std::uint32_t lane : 24 = 0;
   friend bool operator==(const JobFlags&, const JobFlags&) = default;
 };
 
