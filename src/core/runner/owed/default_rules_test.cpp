@@ -51,6 +51,18 @@ TEST_P(DefaultRules, a_step_is_given_the_time_of_its_pipeline_run_also_in_a_repa
   EXPECT_EQ(leader_.nodes.dispatched.back().given_time(), given);
 }
 
+TEST_P(DefaultRules, the_retry_of_a_step_that_was_opened_without_the_time_is_given_it) {
+  each();
+  step("b", "a", "retries: 1");
+  pass_until(11);
+  end("a");
+  bench_.raise_version(state::kSafeDefaultsVersion);
+  fail("b");
+  pass_until(14);
+  EXPECT_EQ(started(), "abb");
+  EXPECT_EQ(leader_.nodes.dispatched.back().given_time(), at(kStart + 10));
+}
+
 TEST_P(DefaultRules, a_manual_run_respects_forbid_unless_the_user_opts_out) {
   save("a", "concurrency: 'forbid'");
   run("a");

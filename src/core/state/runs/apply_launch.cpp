@@ -317,6 +317,9 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
     target.set_fence(fence);
     bool must_wait = false;
     DK_TRY(call_hooks(&Hooks::run_retrying, txn, definition, &*group, &must_wait));
+    // A run that a recovery has recalled was opened without the flag.
+    group->set_gets_pipeline_time(facts.version >= kSafeDefaultsVersion &&
+                                  group->step().has_scheduled_at() && !group->has_scheduled_at());
     target.clear_pool();
     DK_ASSIGN(const bool waits,
               needs_slot(txn, definition, command.has_limited_node() || awaits_node || must_wait));
