@@ -71,6 +71,14 @@ std::optional<SettingChange> refuse_open_node(const Config& config,
   } else {
     return std::nullopt;
   }
+  // Its certificate may already keep callers out, but only the setting says that it must.
+  if (!config.server && config.tls.is_on()) {
+    return SettingChange{"allow-insecure-cluster",
+                         "this agent has a certificate, but is not set to authenticate its callers",
+                         "Set acl-enabled on it, as docs/operations/tls.md describes. Or, if you "
+                         "trust everyone who can reach it, set allow-insecure-cluster",
+                         true};
+  }
   const std::string secure =
       config.stored.has_data
           ? "Secure the cluster as docs/operations/tls.md describes"

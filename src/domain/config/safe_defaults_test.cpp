@@ -99,6 +99,14 @@ TEST_F(SafeDefaultsTest, a_secured_server_runs_shell_jobs_only_by_choice) {
   EXPECT_EQ(server("witness: true\njoin-token: x").config.allowed_executors, Texts());
 }
 
+TEST_F(SafeDefaultsTest, an_agent_with_a_certificate_is_told_to_set_acl_enabled) {
+  Loaded agent = server("cert-file: a\nkey-file: b\ntrusted-ca-file: c\njoin: [10.0.0.1]");
+  agent.config.server = false;
+  const auto refusals = find_refusals(agent.config, {});
+  ASSERT_EQ(refusals.size(), 1U);
+  EXPECT_THAT(refusals.front().step, testing::StartsWith("Set acl-enabled"));
+}
+
 TEST_F(SafeDefaultsTest, lists_what_changes_for_a_node_of_the_previous_release) {
   ASSERT_TRUE(write_file(directory_->path() / "dkron-processor-email.yml",
                          "ops: {host: h, from: f, password: '${MAIL_PASSWORD}'}"));
