@@ -24,7 +24,8 @@ bool omits_pipefail(const Job& job) {
 }
 
 bool uses_local_times(const Job& job) {
-  if (!job.finish_by.empty()) return !job.is_child();
+  // The days of a calendar begin at local midnight, also for an interval.
+  if (!job.finish_by.empty() || job.has_calendars()) return !job.is_child();
   return !job.is_child() && job.schedule != "@manually" && !job.schedule.starts_with("@every ") &&
          !is_one_time_schedule(job.schedule);
 }

@@ -75,6 +75,12 @@ TEST(JobDefaults, a_local_time_runs_once_on_both_nights_in_the_zone_of_the_clust
   EXPECT_EQ(runs_after("2035-10-27T12:00:00Z"), "2035-10-28T00:30:00Z 2035-10-29T01:30:00Z ");
 }
 
+TEST(JobDefaults, an_interval_with_a_calendar_gets_the_zone_of_the_cluster) {
+  Job job = job_with(R"("not_on": ["holidays"])", "@every 1h");
+  settle_defaults({.timezone = "Asia/Tokyo"}, nullptr, JobOrigin::Request, &job);
+  EXPECT_EQ(job.cluster_timezone, "Asia/Tokyo");
+}
+
 TEST(JobDefaults, follow_the_cluster_version) {
   for (const bool is_former : {false, true}) {
     Job job = job_with(R"("executor_config": {"command": "x $DKRON_SCHEDULED_AT"})");
