@@ -58,8 +58,9 @@ bool must_each_succeed(const Job& job) {
 }
 
 void keep_omitted_settings(const Job& stored, Job* job) {
-  // The first tags of a job say themselves on how many nodes it runs.
-  if (omits_nodes(*job) && (has_tags(stored) || !has_tags(*job))) job->nodes = stored.nodes;
+  // The first tags of a job replace a count that it may have got by default.
+  const bool may_be_default = !has_tags(stored) && (stored.nodes == "1" || stored.nodes == "all");
+  if (omits_nodes(*job) && !(may_be_default && has_tags(*job))) job->nodes = stored.nodes;
   const std::string_view pipefail = executor_setting(stored, "pipefail");
   if (!pipefail.empty() && omits_pipefail(*job)) (*job->executor_config)["pipefail"] = pipefail;
   if (!stored.cluster_timezone.empty()) job->cluster_timezone = stored.cluster_timezone;

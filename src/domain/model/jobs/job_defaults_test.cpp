@@ -52,6 +52,8 @@ TEST(JobDefaults, an_update_keeps_what_was_written_also_before_the_adoption) {
 TEST(JobDefaults, tags_keep_their_meaning_in_an_update) {
   const Job one = settled_job("");
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "web"})", &one)), std::nullopt);
+  const Job three = settled_job(R"("nodes": 3)");
+  EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "web"})", &three)), 3U);
   const Job two = settled_job(R"("tags": {"kind": "web"}, "nodes": 2)");
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "db"})", &two)), 2U);
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "db:3"})", &two)), 3U);
