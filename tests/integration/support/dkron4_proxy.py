@@ -68,6 +68,7 @@ class Dkron4Proxy(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def respond(self, method, path, job):
+        path = path.removesuffix("?import=true")  # Dkron 4 ignores it, and an import does not rely on it there.
         if self.is_down:
             return 502, b""
         if self.is_follower and path != "/v1/leader":
