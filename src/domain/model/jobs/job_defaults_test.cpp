@@ -52,6 +52,8 @@ TEST(JobDefaults, an_update_keeps_what_was_written_also_before_the_adoption) {
 TEST(JobDefaults, tags_keep_their_meaning_in_an_update) {
   const Job one = settled_job("");
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "web"})", &one)), std::nullopt);
+  const Job three = settled_job(R"("nodes": 3)");
+  EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "web"})", &three)), 3U);
   const Job two = settled_job(R"("tags": {"kind": "web"}, "nodes": 2)");
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "db"})", &two)), 2U);
   EXPECT_EQ(node_count(settled_job(R"("tags": {"kind": "db:3"})", &two)), 3U);
@@ -73,6 +75,12 @@ TEST(JobDefaults, a_local_time_runs_once_on_both_nights_in_the_zone_of_the_clust
   };
   EXPECT_EQ(runs_after("2035-03-24T12:00:00Z"), "2035-03-25T01:00:00Z 2035-03-26T00:30:00Z ");
   EXPECT_EQ(runs_after("2035-10-27T12:00:00Z"), "2035-10-28T00:30:00Z 2035-10-29T01:30:00Z ");
+}
+
+TEST(JobDefaults, an_interval_with_a_calendar_gets_the_zone_of_the_cluster) {
+  Job job = job_with(R"("not_on": ["holidays"])", "@every 1h");
+  settle_defaults({.timezone = "Asia/Tokyo"}, nullptr, JobOrigin::Request, &job);
+  EXPECT_EQ(job.cluster_timezone, "Asia/Tokyo");
 }
 
 TEST(JobDefaults, follow_the_cluster_version) {
