@@ -225,6 +225,7 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
   if (!request) return;
   if (!request->has_job()) return refuse(call, "the job is missing");
   model::Job wanted = model::from_wire(request->job());
+  wanted.has_former_defaults = false;  // The leader decides that.
   state::stamp_with_caller(call->grant(), &wanted);
   state::SaveJob save{std::move(wanted), write_options_of(call),
                       call->info().is_server && call->metadata(kRestoreKey) == "true"};

@@ -150,7 +150,7 @@ TEST(JobTroubles, the_index_visits_every_job_that_has_one) {
     job.uid = job.version = 1;
     job.name = "a";
     // Each flag alone, whatever its name, so that a new one is covered too.
-    const std::uint64_t bit = random.below(8 * offsetof(state::JobFlags, lane));
+    const std::uint64_t bit = random.below(8 * sizeof(state::JobFlags) - 24);  // Without the lane.
     std::array<std::uint8_t, sizeof(state::JobFlags)> bytes{};
     bytes.at(bit / 8) = static_cast<std::uint8_t>(1U << bit % 8);
     static_cast<state::JobFlags&>(job) = std::bit_cast<state::JobFlags>(bytes);
