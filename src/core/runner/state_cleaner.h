@@ -2,8 +2,8 @@
 //
 // A state that was replaced, and one that was given up before it counted, lie beside the present
 // one until their rows are erased through the log, a few thousand at a time. A restore of which
-// nothing was heard for kIdleLimit is given up. It also runs the FinishedJobCleaner. It exists for one
-// leadership. Main loop's thread.
+// nothing was heard for kIdleLimit is given up. It also runs the FinishedJobCleaner. It exists for
+// one leadership. Main loop's thread.
 #pragma once
 
 #include <cstdint>

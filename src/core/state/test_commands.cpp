@@ -191,11 +191,9 @@ raft::Command RandomCommands::job_command() {
         return from_text(Kind::ForgetFinishedJobs, "names: '{}' before {}", job.name(), time());
       return from_text(Kind::TrimLedger, "uid: {} now {}", job.uid(), time(30 * 86'400 - 200));
     case 6:
-      if (version_ >= kSafeDefaultsVersion && one_in(2)) {
-        return from_text(Kind::AdoptDefaults,
-                         "jobs <uid: {} revision: {} nodes: 'all'> cluster_timezone: 'UTC'",
-                         job.uid(), job.revision());
-      }
+      if (version_ >= kSafeDefaultsVersion && one_in(2))
+        return from_text(Kind::AdoptDefaults, "jobs <uid: {} revision: {} nodes: 'all'>", job.uid(),
+                         job.revision());
       if (one_in(2))
         return from_text(Kind::MarkNodeWait, "uid: {} is_waiting: {}", job.uid(), below(2));
       return from_text(

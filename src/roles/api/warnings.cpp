@@ -47,7 +47,8 @@ void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now
         "the shorter jitter skips its times from {} to {}, because they are no longer after the "
         "last one that was due; run them with: dkron job backfill {} --from {} --to {}{}",
         format_rfc3339(next), format_rfc3339(last), job.name,
-        format_rfc3339(next - schedule->delay()), format_rfc3339(last - schedule->delay()), steps_flag));
+        format_rfc3339(next - schedule->delay()), format_rfc3339(last - schedule->delay()),
+        steps_flag));
     next = schedule->next_after(last);
   }
   if (next.is_zero() || next > now) return;

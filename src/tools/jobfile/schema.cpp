@@ -84,9 +84,11 @@ constexpr std::string_view kSchemaWithoutFields = R"json(
         "kind": {"enum": ["pool", "Pool"]},
         "name": {"$ref": "#/definitions/name"},
         "max_running": {"description": "Attempts that may run at once.",
-          "anyOf": [{"type": "integer", "minimum": 1, "maximum": 1000000}, {"enum": ["unlimited"]}]},
+          "anyOf": [{"type": "integer", "minimum": 1, "maximum": 1000000},
+            {"enum": ["unlimited"]}]},
         "max_starts_per_second": {"description": "Attempts that may start per second.",
-          "anyOf": [{"type": "number", "minimum": 0.01, "maximum": 100000}, {"enum": ["unlimited"]}]},
+          "anyOf": [{"type": "number", "minimum": 0.01, "maximum": 100000},
+            {"enum": ["unlimited"]}]},
         "max_wait": {"description": "How long a run may wait for a slot. The default is 1h.",
           "$ref": "#/definitions/duration"}
       }

@@ -398,7 +398,8 @@ class GrpcClient final : public Client {
     Metadata metadata = metadata_of(request.options);
     if (request.wait) metadata.emplace_back(kWaitKey, "true");
     if (request.respect_concurrency)
-      metadata.emplace_back(kRespectConcurrencyKey, *request.respect_concurrency ? "true" : "false");
+      metadata.emplace_back(kRespectConcurrencyKey,
+                            *request.respect_concurrency ? "true" : "false");
     if (request.refuses_duplicate) metadata.emplace_back(kRefuseDuplicateKey, "true");
     call<types::v1::RunJobResponse>(
         address, {Service::Dkron, "RunJob"}, std::move(message),

@@ -102,10 +102,11 @@ Result<void> prepare_set_calendar(const PrepareContext& context,
                                   store::SetCalendarCommand* command) {
   DK_TRY(model::validate_name(command->name()));
   const store::Calendar& wanted = command->calendar();
-  DK_ASSIGN(auto planned, plan_change(context.reader,
-                                      {command->name(), get_days(wanted), context.by,
-                                       get_recurrence(wanted), wanted.revision(), wanted.is_complete()},
-                                      context.server_zone, context.now));
+  DK_ASSIGN(auto planned,
+            plan_change(context.reader,
+                        {command->name(), get_days(wanted), context.by, get_recurrence(wanted),
+                         wanted.revision(), wanted.is_complete()},
+                        context.server_zone, context.now));
   *command = std::move(planned);
   return {};
 }

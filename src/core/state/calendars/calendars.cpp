@@ -121,8 +121,9 @@ std::string describe_ending_calendars(const std::vector<EndingCalendar>& calenda
   std::string text;
   for (const auto& [name, last_day] : calendars | std::views::take(kCalendarsShown)) {
     text += (text.empty() ? "calendar " : "; calendar ") + name;
-    text += !last_day ? " has no days"
-                      : (*last_day < today ? " ended on " : " ends on ") + model::date_text(*last_day);
+    text += !last_day
+                ? " has no days"
+                : (*last_day < today ? " ended on " : " ends on ") + model::date_text(*last_day);
   }
   if (calendars.size() > kCalendarsShown)
     text += "; and " + std::to_string(calendars.size() - kCalendarsShown) + " more";

@@ -51,8 +51,8 @@ struct EndingCalendar {
   std::optional<std::int32_t> last_day;  // Nullopt: it has no days.
 };
 inline constexpr std::int32_t kCalendarNoticeDays = 30;
-// The calendars in use whose days end within that many days, or have ended, unless they recur or are
-// declared complete. None below kSafeDefaultsVersion, which the declaration needs.
+// The calendars in use whose days end within that many days, or have ended, unless they recur or
+// are declared complete. None below kSafeDefaultsVersion, which the declaration needs.
 Result<std::vector<EndingCalendar>> list_ending_calendars(const store::Reader& reader, Instant now);
 // "holidays ends on 2035-12-26; open-days ended on 2034-12-29". It names only the first few.
 std::string describe_ending_calendars(const std::vector<EndingCalendar>& calendars, Instant now);

@@ -234,9 +234,9 @@ Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command) {
   }
   LedgerRow row;
   row.set_outcome(LedgerRow::MISSED);
-  const bool is_expired =
-      is_spent(definition, state) ||
-      (definition.has_expires_at() && get_time(command.first()) > get_time(definition.expires_at()));
+  const bool is_expired = is_spent(definition, state) ||
+                          (definition.has_expires_at() &&
+                           get_time(command.first()) > get_time(definition.expires_at()));
   row.set_reason(is_expired ? LedgerRow::EXPIRED : command.reason());
   *row.mutable_first() = command.first();
   *row.mutable_last() = command.last();

@@ -428,7 +428,8 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
     if (find_job_field(name) == nullptr) {
       // The ID repeats the name, and the API adds a job's troubles on request.
       // Exports of release 1.3.0 can have the last of these.
-      if (name != "id" && name != "troubles" && name != "ignored_http_status") ignored->add_unknown(name, entry);
+      if (name != "id" && name != "troubles" && name != "ignored_http_status")
+        ignored->add_unknown(name, entry);
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);
     }
@@ -541,7 +542,8 @@ Result<Job> parse_job(std::string_view text, bool take_computed,
         body.more->to_string() +
         ": the text after the job is ignored");
   }
-  return body.value.is(ValueKind::Null) ? Job{} : read_job(body.value, take_computed, warnings, refusals);
+  return body.value.is(ValueKind::Null) ? Job{}
+                                        : read_job(body.value, take_computed, warnings, refusals);
 }
 
 bool has_malformed_characters(std::string_view json) {

@@ -241,7 +241,8 @@ std::string describe_redirect(const net::FetchResult& answer, const SecretValues
   const std::string_view location = net::find_header(answer.headers, "Location");
   if ((answer.status != 301 && answer.status != 302) || location.empty()) return "";
   return ": the server redirects to " +
-         (secrets.config.contains("url") ? "another address" : go::quote(location.substr(0, 1'024))) +
+         (secrets.config.contains("url") ? "another address"
+                                         : go::quote(location.substr(0, 1'024))) +
          ", which would turn the request into a GET; correct the url";
 }
 

@@ -58,7 +58,8 @@ Result<void> read_command(const Config& config, const ShellOptions& options, She
   const std::string command(find_value(config, "command"));
   if (is_on(config, "shell")) {
     plan->has_name_argument = needs_pipefail(config);
-    plan->argv = {"/bin/sh", "-c", plan->has_name_argument ? std::string(kPipefailScript) : command};
+    plan->argv = {"/bin/sh", "-c",
+                  plan->has_name_argument ? std::string(kPipefailScript) : command};
     if (plan->has_name_argument) plan->argv.insert(plan->argv.end(), {"sh", command, "sh"});
     plan->is_shell_text = true;
     return {};

@@ -59,7 +59,8 @@ TEST(ShellWords, keeps_the_letters_by_the_older_rule) {
 TEST(ShellWords, tells_a_dropped_command_from_a_dropped_redirection) {
   for (const char* line : {"a && b", "a | b", "a; b", "a & b", "a > f; b", "a 2>&1 | b", "a >f\nb"})
     EXPECT_TRUE(split_shell_words(line)->drops_command) << line;
-  for (const char* line : {"a", "a;", "a &", "a > f 2>&1", "a &> f", "a >| f", "a > 'x;y'", "a <f;"})
+  for (const char* line :
+       {"a", "a;", "a &", "a > f 2>&1", "a &> f", "a >| f", "a > 'x;y'", "a <f;"})
     EXPECT_FALSE(split_shell_words(line)->drops_command) << line;
 }
 

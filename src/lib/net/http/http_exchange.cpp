@@ -320,11 +320,7 @@ void Exchange::Impl::set_request(const Hop& hop) {
 }
 
 bool Exchange::Impl::is_redirected() const {
-  if (options_.keeps_body && answer_.status != 307 && answer_.status != 308) return false;
-  if (options_.keeps_method && (answer_.status == 301 || answer_.status == 302) &&
-      hop_.method != "GET" && hop_.method != "HEAD")
-    return false;
-  return options_.redirect_limit > 0 && is_redirect_status(answer_.status) &&
+  return is_followed(options_, hop_, answer_.status) &&
          !find_header(answer_.headers, "Location").empty();
 }
 

@@ -68,8 +68,11 @@ std::string format_request(const Hop& hop, std::string_view host, std::string_vi
   return text;
 }
 
-bool is_redirect_status(int status) {
-  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+bool is_followed(const FetchOptions& options, const Hop& hop, int status) {
+  if (options.redirect_limit <= 0) return false;
+  if (status == 307 || status == 308) return true;
+  if (options.keeps_body || status < 301 || status > 303) return false;
+  return status == 303 || !options.keeps_method || hop.method == "GET" || hop.method == "HEAD";
 }
 
 Hop follow_redirect(Hop hop, int status, std::string url) {

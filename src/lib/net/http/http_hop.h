@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "lib/net/http/http.h"
+#include "lib/net/http/http_client.h"
 
 namespace dkron::net {
 
@@ -28,7 +29,8 @@ bool announces_body(const Hop& hop);
 // The bytes that libcurl sends for a first hop. `host` is used unless the hop has a Host header.
 std::string format_request(const Hop& hop, std::string_view host, std::string_view body);
 
-bool is_redirect_status(int status);
+// Whether a response with this status is a redirect that the options let the request follow.
+bool is_followed(const FetchOptions& options, const Hop& hop, int status);
 
 // 301 to 303 continue as GET without a body, and 307 and 308 repeat the request. Credentials are
 // not sent to another domain.

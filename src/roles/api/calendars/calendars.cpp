@@ -15,7 +15,8 @@ namespace {
 std::string calendar_json(const std::string& name, const store::Calendar& calendar) {
   auto json = JsonWriter::object();
   json.field("name", name);
-  model::write_calendar_fields(json, state::get_days(calendar), state::get_recurrence(calendar), calendar.is_complete());
+  model::write_calendar_fields(json, state::get_days(calendar), state::get_recurrence(calendar),
+                               calendar.is_complete());
   json.field("jobs", calendar.jobs()).field("changed_at", model::get_time(calendar.changed_at()));
   return json.field("changed_by", calendar.changed_by()).take();
 }

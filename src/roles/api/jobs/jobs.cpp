@@ -197,7 +197,9 @@ Reply set_job(const Services& services, const ExchangePtr& exchange,
   const auto warnings = std::make_shared<std::vector<std::string>>();
   return compute(
       services, exchange, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
-      [&services, exchange, warnings] { return read_sent_job(services, *exchange, true, &*warnings); },
+      [&services, exchange, warnings] {
+        return read_sent_job(services, *exchange, true, &*warnings);
+      },
       [&services, exchange, name_in_path, save, warnings](Result<model::Job>&& job) {
         return set_parsed_job(services, exchange, name_in_path, save, std::move(job), *warnings);
       });

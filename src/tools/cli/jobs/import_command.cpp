@@ -20,8 +20,8 @@ namespace dkron::cli {
 namespace {
 
 constexpr Option kDisabled{"disabled", Type::Bool, "",
-                           "Disable the jobs of a file or a data directory. Those of a running cluster\n"
-                           "are always disabled without --cutover"};
+                           "Disable the jobs of a file or a data directory. Those of a running\n"
+                           "cluster are always disabled without --cutover"};
 constexpr Option kImportCheck{"check", Type::Bool, "",
                               "Report whether each job will run here, and change nothing"};
 constexpr Option kCutover{"cutover", Type::Bool, "",

@@ -327,13 +327,15 @@ Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store, b
   json::array applied;
   if (const auto done = apply_steps(plan, store, as_text, &applied); !done)
     return fail_after(std::move(applied), done.error());
-  const auto finished = static_cast<std::size_t>(std::ranges::count_if(
-      applied, [](const json::value& one) { return text_of(one.as_object(), "result") == "skipped"; }));
+  const auto finished =
+      static_cast<std::size_t>(std::ranges::count_if(applied, [](const json::value& one) {
+        return text_of(one.as_object(), "result") == "skipped";
+      }));
   print_skipped(plan, &applied);
   if (applied.size() == 1) return Reply{.data = std::move(applied)};
   const std::size_t deletions = plan.count(Action::Delete);
-  print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create) - finished,
-                         plan.count(Action::Update),
+  print_line(fmt::format("{} created, {} updated, {}{} unchanged",
+                         plan.count(Action::Create) - finished, plan.count(Action::Update),
                          deletions == 0 ? "" : fmt::format("{} deleted, ", deletions),
                          plan.count(Action::Keep)));
   return Reply{.data = std::move(applied)};
