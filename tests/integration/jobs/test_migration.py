@@ -49,7 +49,7 @@ class Migration(ServerTest):
         due = self.old.get("/v1/jobs/monthly")["next"]
         eventually(lambda: datetime.datetime.now().timestamp() > second_of(due) - 720 * 3600 + 1, "another phase")
         follower = self.enterContext(Dkron4Proxy(self.old, (take_address(), self.proxy.server_port), True))
-        for arguments in (["--disabled"], []):
+        for arguments in (["--disabled"], ["--cutover"]):
             printed = self.bring(*arguments, source=follower.address + "/ui/#/jobs?page=1")
             self.assertIn(f"Reading from the source's leader at {self.proxy.address}", printed)
         for name in ("monthly", "child"):

@@ -37,7 +37,8 @@ NO_DEFECT = "a defect of the original"
 PLUGINS = "executors are parts of the server and cannot exit by themselves"
 LIMIT = "limits: 1 MiB for a body, 255 bytes for a name"
 RESULT = "the last attempts decide about a run: success behind a retry is success"
-NO_NODE = "a run without a node is recorded as failed"
+ONE_NODE = "a job without tags runs on one node; a restored one keeps running on all"
+DROPPED = "a job of which a part would be dropped is refused"
 RELATIVE = "redirects are relative, so that they work below the path of a proxy"
 RESTORE = "a restore takes JSON, finds parents in the state, rebuilds dependent_jobs and says what is wrong"
 
@@ -106,7 +107,7 @@ TABLE = [Line(*line) for line in [
     ("create.runoncreate=false", "wait", "entry", "played", "*runoncreate=false*", "runoncreate=false does not run"),
     ("parent.chain", "DELETE /v1/jobs/*", "status", "404", "409", "a job with dependents is a conflict"),
     ("delete.ghost_dependents", "*", "*", "*", "*", COMPUTED),
-    ("stray.* shell.pipe_without_shell", "*", "/tags", "{*}", "null", STRAY),
+    ("stray.*", "*", "/tags", "{*}", "null", STRAY),
     ("stray.*", "*", "/dependent_jobs", "[*]", "null", STRAY),
     ("stray.*", "DELETE *", "status", "404", "200", STRAY),
     ("stray.*", "DELETE *", "header Content-Type", ABSENT, JSON, STRAY),
@@ -119,12 +120,22 @@ TABLE = [Line(*line) for line in [
     ("validate.timezone_case", "POST /v1/jobs", "*", "*", "*", "time zone names are not case-sensitive"),
     ("validate.seven_fields", "POST /v1/jobs", "body", "*found *", "*found * (hint: *)", "the error offers the six-field form"),
     ("validate.mem_limit.'0.0001B'", "POST /v1/jobs", "body", "*too large*", "*at least 1 byte.", "the error names the right cause"),
-    ("shell.pipe_without_shell shell.and_without_shell", "GET *", "/*/output", "*", '"*Warning: the command ends at *"',
-     "the output says that the command was cut"),
     ("*", "*", "header Location", "/*", ".*", RELATIVE),
     ("*", "*", "body", '<a href="/*', '<a href=".*', RELATIVE),
     ("*", "GET /", "header Location", "/ui/", "ui/", RELATIVE),
     ("*", "GET /", "body", '<a href="/ui/*', '<a href="ui/*', RELATIVE),
+
+    # Defaults.
+    ("*", "*", "*/nodes", ABSENT, "1", ONE_NODE),
+    ("*", "*", "*/nodes", ABSENT, '"all"', ONE_NODE),
+    ("three.one_down.read_and_write", "wait", "entry", "played", "*/success_count*", ONE_NODE),
+    ("*", "*", "*/executor_config/pipefail", ABSENT, '"true"', "a pipe fails if any of its parts fails"),
+    ("*", "*", "*/cluster_timezone", ABSENT, '"UTC"', "a job without a time zone follows the cluster's"),
+    ("http.not_found_no_expect", "GET *", "/*", "*", "*", "without expectCode, only 2xx is a success"),
+    ("create.at_past", "*", "*", "*", "*", "a new job whose only time has passed is refused"),
+    ("create.trailing_data_ignored validate.http_timeout_unchecked", "*", "*", "*", "*", DROPPED),
+    ("shell.pipe_without_shell shell.and_without_shell shell.shell_bad_value http.bad_headers", "wait", "entry", "played", "*",
+     DROPPED),
 
     # Reading the body.
     ("parse.* three.follower_invalid cors.post_error create.time.*", "P*", "body", "Unable to parse payload: *",
@@ -150,7 +161,6 @@ TABLE = [Line(*line) for line in [
      "the cause alone, without the words of the transport"),
     ("retry.success_second_child_not_run", "GET *", "/*", "*", "*", RESULT),
     ("retry.ephemeral_success_second_stays", "wait", "entry", "played", "*", RESULT),
-    ("sched.no_target_no_record", "GET *", "*", "*", "*", NO_NODE),
     ("executions.delete_prefix_defect", "*", "*", "*", "*", NO_DEFECT),
     ("executions.delete_missing three.follower_run_missing", "DELETE *", "status", "500", "404",
      "an unknown job is not found"),

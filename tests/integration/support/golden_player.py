@@ -134,7 +134,9 @@ class Play:
                 answer = self.roles["leader"].call("POST", "/v1/restore?format=json", [job])
                 is_done = answer.status == 200 and answer.json[0] == "success create " + job["name"]
             else:
-                answer = self.roles["leader"].call("POST", "/v1/jobs", job)
+                # Dkron 4 runs a job without tags on every node.
+                everywhere = {"nodes": "all"} if self.stage.cluster is not None and not job.get("tags") else {}
+                answer = self.roles["leader"].call("POST", "/v1/jobs", job | everywhere)
                 is_done = answer.status == 201
             if not is_done:
                 raise AssertionError(f"{self.entry['name']}: a job of its setup was refused: {answer.text}")

@@ -48,7 +48,7 @@ std::string_view find_closest_field(std::string_view name) {
 }
 
 bool is_near_miss(std::string_view given, std::string_view name) {
-  if (given == "notes" || name.empty() || given.size() > name.size() + 2) return false;
+  if (name.empty() || given.size() > name.size() + 2) return false;
   // Two edits turn one short word into another, unless they only swap letters.
   const bool allows_two = name.size() > 7 || std::ranges::is_permutation(given, name);
   return edit_distance(given, name) <= (allows_two ? 2U : 1U);

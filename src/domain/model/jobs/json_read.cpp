@@ -343,7 +343,8 @@ class IgnoredParts {
   void add_unknown(const std::string& path, const JsonValue& value) {
     // Comparing names takes time, and a request can have very many.
     if (warnings_ == nullptr || ++unknown_ > kUnknownMembersCompared) return;
-    const std::string_view closest = find_closest(path);
+    const bool is_unrelated = !value.is(ValueKind::Map) && std::ranges::contains(kOwnWords, path);
+    const std::string_view closest = is_unrelated ? "" : find_closest(path);
     const std::string field = "unknown field " + go::quote(path);
     const std::string hint = closest.empty() ? "" : "; did you mean " + go::quote(closest) + "?";
     if (is_strict() || (refusals_ != nullptr && has_value(value) && is_near_miss(path, closest)))
@@ -382,6 +383,8 @@ class IgnoredParts {
   }
 
  private:
+  // Keys that clients send with a text, and that only look like `nodes` and `outputs`.
+  static constexpr std::string_view kOwnWords[] = {"notes", "output"};
   static constexpr std::string_view kNestedFields[] = {"missed_runs.policy", "missed_runs.window",
                                                        "retry.delay",        "retry.max_delay",
                                                        "retry.factor",       "retry.jitter"};

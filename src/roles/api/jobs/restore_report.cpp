@@ -57,9 +57,13 @@ Response RestoreReport::finish() {
   std::vector<std::string> header = std::move(reasons_.for_header);
   header.insert(header.end(), warnings_.for_header.begin(), warnings_.for_header.end());
   add_warning_header(exchange_, header);
+  std::string body = is_list_ ? lines_.take() : '"' + lines_.take() + '"';
+  if (failures_ == 0) return Response::json(200, std::move(body));
   // The body still says what has become of each job.
-  const int status = failures_ == 0 ? 200 : is_unavailable_ ? 503 : 422;
-  return Response::json(status, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
+  const ErrorCode code = is_outcome_unknown_ ? ErrorCode::OutcomeUnknown
+                         : is_unavailable_   ? ErrorCode::Unavailable
+                                             : ErrorCode::InvalidArgument;
+  return Response::json(is_unavailable_ ? 503 : 422, std::move(body)).as_error({code, {}});
 }
 
 // Dkron 4's clients expect a string that holds the list, so each line is escaped twice for them.
