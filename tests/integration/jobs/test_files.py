@@ -125,16 +125,18 @@ class Jobs(ServerTest):
     def test_apply_reads_yaml_and_stores_parents_first_across_files(self):
         s = self.server().start()
         (s.directory / "child.yml").write_text(
-            "name: child\nparent_job: 100\nretires: 1\nexecutor: shell\nmax_run_time: 1d\n"
+            "name: child\nparent_job: 100\nretries: 1\nexecutor: shell\nmax_run_time: 1d\n"
             "executor_config: {command: true, shell: true}\ntags: {v: 1.10}\n", encoding="utf-16")
         (s.directory / "none.json").write_text("[]")
         result = run_dkron("job", "apply", str(s.directory / "child.yml"), "-", "--api-addr", s.address,
                            stdin="- {name: 100, schedule: '@manually', retries: 2}")
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertIn('job child: unknown field "retires"', result.stderr)
         child = s.get("/v1/jobs/child")
         self.assertEqual((child["executor_config"], child["tags"], child["max_run_time"]),
                          ({"command": "true", "shell": "true"}, {"v": "1.10"}, "24h0m0s"))
+        result = run_dkron("job", "apply", "-", "--api-addr", s.address, stdin="- {name: child, parent_job: 100, retires: 1}")
+        self.assertEqual(result.returncode, 1)
+        self.assertIn('job child: unknown field "retires"', result.stderr)
         self.assertIn("none.json contains no jobs",
                       run_dkron("import", str(s.directory / "none.json"), "--api-addr", s.address).stdout)
 

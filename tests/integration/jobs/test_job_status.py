@@ -97,7 +97,7 @@ class JobStatus(PipelineTest):
                           'No node: .*server1 has no tag "gpu"', "Not on: holidays",
                           "If closed: moves the time to the next open day", "Needs: a success of export within 24h",
                           "Next skip: ", "Finish by: 90m", "Runs on: one node with gpu=yes",
-                          "Pool: db: 0 running of at most 2, 0 waiting; paused by", "If no node: fails",
+                          "Pool: db: 0 running of at most 2, 0 waiting; paused by", "If no node: waits up to",
                           "Owed:\n Nothing", "Silenced: by .*: known")
 
     def test_credentials_and_the_jobs_of_others_stay_hidden(self):
@@ -112,7 +112,7 @@ class JobStatus(PipelineTest):
         self.assertIn("server1 has no tag", self.status("team-load", self.team_token("developer", "read", "logs")))
 
         for command, shown in MASKED.items():
-            self.step("masked", executor_config={"command": command, "env": "A=hunter2"})
+            self.step("masked", executor_config={"command": command, "env": "A=hunter2", "shell": "true"})
             self.assertIn(f"Command: {shown}\n Also sets: env (not shown)\n", self.status("masked"))
         self.step("masked", executor="nats", executor_config={
             "url": "me:hunter2@a:4222,hunter2@b:4222", "subject": "s", "password": "hunter2", "message": "hunter2"})

@@ -84,9 +84,11 @@ class Jobs(ServerTest):
                 self.assertEqual((answer.status, len(answer.json)), (200, count), path + page)
                 self.assertEqual(answer.headers["X-Total-Count"], "1", path + page)
 
-    def test_text_behind_the_first_value_of_a_body_is_ignored(self):
+    def test_text_behind_the_first_value_of_a_body_is_ignored_unless_it_is_a_job(self):
         s = self.shared
-        answer = s.call("POST", "/v1/jobs", '{"name":"trail1","schedule":"@manually"} trailing {"x":1}')
+        answer = s.call("POST", "/v1/jobs", '{"name":"trail1","schedule":"@manually"} {"name":"trail2"}')
+        self.assertEqual(answer.status, 400)
+        answer = s.call("POST", "/v1/jobs", '{"name":"trail1","schedule":"@manually"} trailing;')
         self.assertEqual(answer.status, 201)
         self.assertEqual(s.get("/v1/jobs/trail1")["name"], "trail1")
         answer = s.call("POST", "/v1/jobs", '{"name":"a",}')

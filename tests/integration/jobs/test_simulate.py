@@ -91,7 +91,7 @@ class Simulate(ServerTest):
         simulated = self.simulate("-f", self.write(jobs), "--from", rfc3339(first), "--to", "+5m",
                                   "--duration", "*=1m", "--ledger", "*")
         runs = {name: simulated[name]["runs"] for name in names}
-        self.assertEqual(runs, {"allow": 4, "forbid": 1, "queue": 2, "replace": 4, "child": 1, "holder": 1, "rival": 0})
+        self.assertEqual(runs, {"allow": 4, "forbid": 1, "queue": 2, "replace": 4, "child": 1, "holder": 1, "rival": 1})
         eventually(lambda: {name: len(server.finished(name)) for name in names} == runs, "all runs have finished")
         self.assertEqual(comparable({name: simulated[name]["ledger"] for name in names}, last),
                          comparable({name: server.ledger(name) for name in names}, last))
@@ -114,8 +114,9 @@ class Simulate(ServerTest):
         self.assertEqual(found["poll"]["first_run"][10:], poll["next"][10:])
         self.assertEqual(len(server.executions("report")), 1)
 
-        result = run_dkron("simulate", "--api-addr", server.address, "--to", "+1d", "--server-timezone", "Asia/Tokyo")
-        self.assertIn("job report shows that the servers are in another time zone", result.stderr)
+        # The cluster's own time zone counts, whatever is assumed for its servers.
+        elsewhere = self.simulate("--api-addr", server.address, *WEEK, "--server-timezone", "Asia/Tokyo")
+        self.assertEqual(parse_time(elsewhere["report"]["first_run"]), parse_time(found["report"]["first_run"]))
 
     def test_fail_on_makes_it_a_check_that_executes_nothing(self):
         path = self.write([job("sync", "@hourly", f"touch {self.directory}/ran", concurrency="forbid")])
@@ -213,7 +214,7 @@ class Simulate(ServerTest):
         ], "--outage", "2035-03-19T10:20:00Z/1h")
         self.assertEqual([(one["runs"], one["stopped_at"]) for one in jobs.values()],
                          [(16, None), (1, "2035-03-19T03:20:00Z"), (1, "2035-03-19T03:20:00Z"),
-                          (0, "2035-03-19T12:20:00Z")])
+                          (0, None)])  # Its time is owed, so it stays.
 
     def test_delete_after_follows_a_deadline_that_was_met(self):
         _, jobs = self.simulate_day([job("plain", "@at 2035-03-19T01:00:00Z", delete_after="1h"),

@@ -28,14 +28,15 @@ class OneServer(ServerTest):
         self.assertIn("disabled", self.shared.get(f"/v1/jobs/off/explain?at={time}")["text"])
         self.assertIn(f"only time is {time}", self.shared.get("/v1/jobs/off/explain?at=2020-01-01T00:00:00Z")["text"])
 
-    def test_a_cut_command_is_reported_when_it_is_saved_and_when_it_runs(self):
-        answer = self.shared.call("POST", "/v1/jobs", {
-            "name": "cut", "schedule": "0 */90 * L * *", "disabled": True, "executor": "shell",
-            "executor_config": {"command": "echo dump && echo upload", "timout": "1s"}})
-        for part in ('ends at "&&"', 'did you mean "timeout"?', "@every 90m"):
-            self.assertIn(part, answer.headers["X-Dkron-Warning"])
-        self.shared.run("cut")
-        self.assertRegex(self.shared.executions("cut")[0]["output"], r'^dump\n+Warning: the command ends at "&&"')
+    def test_a_cut_command_is_refused_and_an_odd_schedule_is_reported(self):
+        job = {"name": "cut", "schedule": "0 */90 * L * *", "disabled": True, "executor": "shell"}
+        for config, part in (({"command": "echo dump && echo upload"}, '"&&"'),
+                             ({"command": "echo dump", "timout": "1s"}, 'did you mean "timeout"?')):
+            answer = self.shared.call("POST", "/v1/jobs", job | {"executor_config": config})
+            self.assertEqual(answer.status, 400)
+            self.assertIn(part, answer.text)
+        answer = self.shared.call("POST", "/v1/jobs", job | {"executor_config": {"command": "echo dump"}})
+        self.assertIn("@every 90m", answer.headers["X-Dkron-Warning"])
 
     def test_a_name_that_a_file_uses_twice_is_reported(self):
         jobs = json.dumps([{"name": "twice", "schedule": "@manually", "owner": owner} for owner in "ab"])
@@ -54,7 +55,8 @@ class OneServer(ServerTest):
             query = urllib.parse.urlencode({"schedule": "0 30 2 * oct SUNL", "timezone": "europe/berlin", **more})
             return " ".join(self.shared.get("/v1/schedule/preview?" + query)["notes"])
 
-        self.assertRegex(notes(), "02:00 to 03:00 occur twice.*: the job runs twice")
+        self.assertRegex(notes(), "occur twice.*: the job runs only the first time")
+        self.assertRegex(notes(dst_policy="reference"), "02:00 to 03:00 occur twice.*: the job runs twice")
         self.assertRegex(notes(dst_policy="skip"), "occur twice.*: the job runs only the first time")
 
     def test_control_characters_do_not_reach_the_terminal(self):
