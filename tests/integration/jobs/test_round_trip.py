@@ -13,7 +13,7 @@ from harness import SEED, Server, sized
 
 JOBS = sized(60, 200)
 COMPUTED = {"id", "success_count", "error_count", "last_success", "last_error", "last_missed",
-            "dependent_jobs", "status", "next", "blocked_by", "failed_pipeline_run", "failed_pipeline_step"}
+            "dependent_jobs", "status", "next", "blocked_by", "failed_pipeline_run", "failed_pipeline_step", "cluster_timezone"}
 LETTERS = "abcdefghijklmnopqrstuvwxyz0123456789-_ßñëäïüøáéčœż"
 TEXTS = ["", "plain", "Ünï cödé 中文 🎉", "<b>&amp;</b>", "\"quoted\\\" 'text'", "line\nbreak\ttab\r", "\u2028\u2029\u007f\u0001",
          " blanks ", "x" * 3000, "null", "${HOME} $(date) %s"]
@@ -48,14 +48,14 @@ class Draw:
             "tags": {"a" + key: value.replace(":", "") for key, value in self.texts().items()}, "metadata": self.texts(),
             "processors": {"log": self.texts(), "files": {}}, "concurrency": chance.choice(["allow", "forbid", "queue", "replace", ""]),
             "executor": chance.choice(["", "shell", "kafka"]), "ephemeral": chance.random() < 0.5,
-            "executor_config": {"command": self.text(), **{"x" + k: v for k, v in self.texts().items()}},
+            "executor_config": {"command": self.text(), "shell": "true", **{"x" + k: v for k, v in self.texts().items()}},
             "starts_at": self.time(2031), "expires_at": self.time(2041), "keep_executions": chance.randrange(1, 10_000),
             "retry": {"delay": "1s", "factor": chance.choice([1, 1.5]), "max_delay": "1h0m0s", "jitter": 0.25},
             "notify_on": chance.choice([["none"], ["failure", "missed"]]),
             "notify": chance.choice([["ops"], ["team", "ops"]]),
             "inputs": {"MODE": {"required": chance.random() < 0.5, "default": "full", "options": ["full", self.text()]},
                        "NOTE": {"required": False}},
-            "max_run_time": "1h30m0s", "jitter": "30s", "dst_policy": chance.choice(["skip", "run_once_after_gap"]),
+            "nodes": chance.choice([1, 3, "all"]), "max_run_time": "1h30m0s", "jitter": "30s", "dst_policy": chance.choice(["skip", "run_once_after_gap"]),
             "missed_runs": {"policy": chance.choice(["latest", "skip", "all"]), "window": "1h0m0s"}}
         job = {"name": name, "schedule": chance.choice(SCHEDULES)}
         job.update({key: value for key, value in optional.items() if chance.random() < 0.5})
@@ -75,7 +75,7 @@ def expected(job):
              "executor_config": None, "ephemeral": False, "starts_at": None, "expires_at": None, **job}
     for member in ("tags", "metadata", "executor_config"):
         shown[member] = shown[member] or None
-    return shown
+    return shown if shown["tags"] else {"nodes": 1, **shown}
 
 
 def check(server, jobs, when):

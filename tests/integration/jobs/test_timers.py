@@ -4,12 +4,16 @@ import json
 from time import monotonic
 
 import cases
-from harness import eventually, soon
+from harness import eventually, run_dkron, soon
 from receivers import open_web
 from test_job_files import JobCommandTest
 
 
 class Timers(JobCommandTest):
+    def dismiss(self, name):
+        done = run_dkron("owed", "dismiss", name, "--reason=not needed", "--yes", "--api-addr", self.shared.address)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_a_shared_time_runs_once_and_an_edit_moves_the_next_time(self):
         server = self.shared
         server.set_job("both", schedule="", schedules=["* * * * * *", "*/2 * * * * *"])
@@ -29,12 +33,15 @@ class Timers(JobCommandTest):
                             ({"schedule": "@manually", "delete_after": "1ms"}, "between 1s and")):
             self.assertIn(why, self.job("validate", "-", stdin={"name": "bad", **fields}, status=1).stderr)
 
-    def test_a_failed_timer_is_reported_and_then_deleted(self):
+    def test_a_failed_timer_is_reported_and_deleted_once_nothing_is_owed(self):
         web = open_web(self)
         self.shared.set_job("timer", "false", schedule=soon(0).replace("@at", "@after") + " <PT1H", delete_after="1s",
                             metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/"})
-        eventually(lambda: self.shared.call("GET", "/v1/jobs/timer").status == 404, "the job is deleted")
         self.assertIn("timer", web.get()[2])
+        self.shared.set_job("later", schedule=soon(0), delete_after="2s")
+        eventually(lambda: self.shared.call("GET", "/v1/jobs/later").status == 404, "the period passes")
+        self.dismiss("timer")
+        eventually(lambda: self.shared.call("GET", "/v1/jobs/timer").status == 404, "the job is deleted")
 
     def test_a_timer_that_a_hold_skipped_is_kept_for_its_whole_period_after_the_release(self):
         server = self.shared
@@ -45,6 +52,7 @@ class Timers(JobCommandTest):
         self.assertEqual([row["reason"] for row in server.ledger("held")], ["held"])
         before_release = monotonic()
         self.job("release", "held")
+        self.dismiss("held")
         eventually(lambda: server.call("GET", "/v1/jobs/held").status == 404, "the job is deleted")
         self.assertGreaterEqual(monotonic() - before_release, 3)
 
