@@ -28,11 +28,11 @@ EVERY_FIELD = [
      "on_closed": "next", "on_no_node": "wait"},
     {"name": "placed", "schedules": ["0 0 1 1 1 *", "@yearly"], "delete_after": "1h", "pool": "db", "priority": 5,
      "tags": {"v": "1:1"}, "placement": "sticky", "prefer_tags": {"disk": "ssd"}, "notify": ["ops"]},
-    {"name": "after", "schedule": "@yearly", "max_wait": "2h",
+    {"name": "after", "schedule": "@yearly", "nodes": "all", "max_wait": "2h",
      "needs": [{"job": "placed", "within": "12h", "max_wait": "30m"}]},
     {"name": "left", "parent_job": "full", "on_parent": "always", "disable_after_failures": 3, "outputs": {"id": "/id"},
-     "notify_after_failures": 2, "notify_on": ["failure", "too_short"], "too_short_under": "5s"},
-    {"name": "last", "parents": ["full", "left"], "parents_needed": "any", "finish_by": "06:00",
+     "nodes": 1, "notify_after_failures": 2, "notify_on": ["failure", "too_short"], "too_short_under": "5s"},
+    {"name": "last", "parents": ["full", "left"], "parents_needed": "any", "finish_by": "06:00", "nodes": 2,
      "description": "Sends the report.\nSee the runbook."}]
 
 
@@ -93,9 +93,9 @@ class JobFiles(JobCommandTest):
         self.assertIn('+ remind_after: "4h"', run("apply", "-", stdin=[settings]))
         run("diff", "-", stdin=[{**settings, "url": self.receiver("private-1")}])
 
-        self.assertEqual(json.loads(run("export", "team-load", "-o", "json")), [job])
+        self.assertEqual(json.loads(run("export", "team-load", "-o", "json")), [{**job, "nodes": 1}])
         exported = json.loads(run("export", "team-load", "--destinations", "-o", "json"))
-        self.assertEqual(exported, [settings, job])
+        self.assertEqual(exported, [settings, {**job, "nodes": 1}])
         self.assertEqual(ask_oracle("schema", [(json.loads(run("schema")), exported + first)]), [[]])
         run("diff", "-", stdin=run("export", "--set", "team", "--destinations"))
         self.assertNotIn("private-", "".join(printed))
@@ -139,6 +139,9 @@ class JobFiles(JobCommandTest):
         self.assertIn("0 created, 1 updated, 1 unchanged", self.job("apply", directory).stdout)
         self.assertEqual(json.loads(self.job("validate", directory, "-o", "json").stdout)["errors"], [])
         self.job("disable", "d-child")
+        self.job("diff", directory)  # An operator's disable is not the files' to lift.
+        child = json.loads((directory / "a.json").read_text())
+        (directory / "a.json").write_text(json.dumps({**child, "disabled": False}))
         changes = json.loads(self.job("diff", directory, "-o", "json", status=1).stdout)
         self.assertEqual([(change["name"], change["action"]) for change in changes], [("d-child", "update")])
         self.assertIn("- disabled: true", self.job("diff", "-f", directory, status=1).stdout)
@@ -179,10 +182,12 @@ class JobFiles(JobCommandTest):
         self.assertIn("job p-b deleted", self.job("apply", "--prune", "--yes", "--set", "s", "-f", file).stdout)
         self.assertEqual([self.exists(name) for name in ("p-a", "p-b", "p-c", "p-other")], [True, False, True, True])
 
-    def test_apply_says_that_it_enables_a_job(self):
-        self.job("apply", "-", stdin={"name": "paused", **SHELL})
+    def test_apply_says_whether_it_enables_a_job(self):
+        job = {"name": "paused", **SHELL}
+        self.job("apply", "-", stdin=job)
         self.job("disable", "paused")
-        self.assertIn("is now enabled", self.job("apply", "-", stdin={"name": "paused", **SHELL}).stdout)
+        self.assertIn("it stays disabled", self.job("apply", "-", stdin=job).stdout)
+        self.assertIn("is now enabled", self.job("apply", "-", stdin={**job, "disabled": False}).stdout)
 
     def test_a_dry_run_is_refused_as_the_apply_is_and_writes_nothing(self):
         self.shared = self.server().start()
