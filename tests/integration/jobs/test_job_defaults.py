@@ -130,6 +130,15 @@ class OneServer(ServerTest):
         failed = self.node.call("POST", "/v1/restore", [job("lacking", only_on=["missing"], schedule="@daily")])
         self.assertEqual(failed.status, 422)
 
+    def test_an_imported_after_job_runs_only_if_it_has_not_run(self):
+        schedule = soon(-60).replace("@at", "@after") + " <PT1H"
+        done = job("done", schedule=schedule, success_count=1, last_success=soon(-59).removeprefix("@at "))
+        self.assertEqual(self.node.call("POST", "/v1/restore", [done]).status, 200)
+        self.apply(job("done", schedule=schedule, description="edited"))
+        self.assertEqual(self.node.call("POST", "/v1/restore", [job("open", schedule=schedule)]).status, 200)
+        self.node.wait_finished("open")
+        self.assertEqual(self.node.executions("done"), [])
+
     def test_the_path_of_a_job_is_searched_first(self):
         directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (directory / "date").write_text("#!/bin/sh\necho own\n")

@@ -38,6 +38,14 @@ void plan_disabled_times(model::Job job, const cron::Schedule& schedule, Instant
   if (!next.is_zero()) model::set_time(command->mutable_next_if_enabled(), next);
 }
 
+// An imported job has results but no ledger. A result since its @after time is that time's.
+Instant last_instant_of(const model::Job& job, const TimeZone& zone) {
+  if (!job.last_instant.is_zero() || !job.schedule.starts_with("@after ")) return job.last_instant;
+  const auto schedule = model::parse_schedule(job, zone);
+  const Instant last_result = std::max(job.last_success, job.last_error);
+  return schedule && last_result >= schedule->instant() ? schedule->instant() : Instant();
+}
+
 }  // namespace
 
 store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedule>& schedule,
@@ -68,9 +76,8 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
     *command.mutable_overdue() = find_overdue(*stored, before, now);
   }
   // The phase of an @every job depends on its last activation. `decided_until` is computed below.
-  const Instant last_instant = stored != nullptr && stored->has_same_schedule(*job)
-                                   ? stored->last_instant
-                                   : job->last_instant;
+  const bool continues = stored != nullptr && stored->has_same_schedule(*job);
+  const Instant last_instant = last_instant_of(continues ? *stored : *job, zone);
   if (job->last_instant != last_instant || !job->decided_until.is_zero()) {
     model::Job continued = *job;
     continued.last_instant = last_instant;
