@@ -72,7 +72,7 @@ TEST(Notifications, tell_what_the_job_asks_for) {
   EXPECT_FALSE(is_told(News::Recovery, {"failure"}));
   EXPECT_FALSE(is_told(News::Success, {"recovery", "failure"}));
   for (const News news : {News::Missed, News::Late, News::TooLong}) {
-    EXPECT_FALSE(is_told(news, {}));
+    EXPECT_EQ(is_told(news, {}), news == News::Missed);
     EXPECT_TRUE(is_told(news, {std::string(to_string(news))}));
   }
   EXPECT_FALSE(is_told(News::Failure, {"none"}));

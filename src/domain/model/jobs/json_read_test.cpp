@@ -275,10 +275,9 @@ TEST(JsonRead, warns_of_every_part_that_it_ignores) {
   ASSERT_TRUE(parse_job(R"({"name":"a","Name":"b","retry":{"dealy":"1s"},"tags":{"a":1,"a":2}} {})",
                         false, &warnings));
   EXPECT_EQ(warnings, (std::vector<std::string>{
-                          "line 1, column 69: the text after the first job is ignored; send "
-                          "several jobs to /v1/restore",
+                          "line 1, column 69: the text after the job is ignored",
                           "field \"name\" is repeated; only the last value is used",
-                          "unknown field \"retry.dealy\" is ignored",
+                          "unknown field \"retry.dealy\" is ignored; did you mean \"retry.delay\"?",
                           "field \"tags.a\" is repeated; only the last value is used"}));
   EXPECT_TRUE(parse_run_inputs(R"({"args":["a"]};)"));
 }

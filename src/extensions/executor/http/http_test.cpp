@@ -164,6 +164,10 @@ TEST_F(HttpTest, gives_the_recorded_results) {
     answer_ = config["url"].ends_with("/nope")
                   ? net::FetchResult{404, {}, "404 page not found", false}
                   : net::FetchResult{200, {}, "{\"leader\":true,\"status\":\"healthy\"}", false};
+    if (name == "http.not_found_no_expect") {  // Only 2xx succeeds by default.
+      success = false;
+      expected.insert(0, "received response code does not match the expected code\n");
+    }
     EXPECT_EQ(refused(config), "") << name;
     if (config["url"].empty()) config.erase("url");
     const RunResult result = run(config);
@@ -249,7 +253,7 @@ TEST_F(HttpTest, matches_a_body_that_is_not_utf8) {
   EXPECT_FALSE(get({{"expectBody", "^Gr.e"}}).success);
 }
 
-TEST(HttpConfig, takes_the_files_of_tls_and_warns_of_those_that_it_cannot_use) {
+TEST(HttpConfig, takes_the_files_of_tls_and_fails_for_those_that_it_cannot_use) {
   const testing_support::TemporaryDirectory directory;
   const std::string good = (directory.path() / "good").string();
   const std::string bad = (directory.path() / "bad").string();
@@ -270,15 +274,14 @@ TEST(HttpConfig, takes_the_files_of_tls_and_warns_of_those_that_it_cannot_use) {
   EXPECT_EQ(one.preamble, "");
   one = plan({{"tlsNoVerifyPeer", "x"}, {"tlsRootCAsFile", bad}});
   EXPECT_TRUE(one.request.verify_peer);
-  EXPECT_EQ(
-      one.preamble,
-      "Warning: not disabling certificate validation: \"x\" is not a boolean; use true or false.\n"
-      "Warning: using system root CAs instead of configured CAs: no certificates in file.\n");
+  EXPECT_EQ(one.preamble,
+            "Warning: not disabling certificate validation: \"x\" is not a boolean; use true or "
+            "false.\n");
+  EXPECT_EQ(one.file_error, "cannot use tlsRootCAsFile: it contains no certificates");
   const std::string pipe = (directory.path() / "pipe").string();
   ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
-  EXPECT_EQ(plan({{"tlsRootCAsFile", pipe}}).preamble,
-            "Warning: using system root CAs instead of configured CAs: " + pipe +
-                " is not a regular file.\n");
+  EXPECT_EQ(plan({{"tlsRootCAsFile", pipe}}).file_error,
+            "cannot use tlsRootCAsFile: " + pipe + " is not a regular file");
 }
 
 TEST_F(HttpTest, refuses_wrong_configs_when_the_job_is_saved) {

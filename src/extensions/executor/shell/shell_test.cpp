@@ -140,8 +140,11 @@ TEST_F(ShellTest, gives_the_recorded_results) {
           "chdir /no/such/dir: no such file or directory: the working directory (cwd) does not "
           "exist\n";
     }
-    if (name == "shell.pipe_without_shell") expected += "Warning: " + describe_cut("|");
-    if (name == "shell.and_without_shell") expected += "Warning: " + describe_cut("&&");
+    if (name == "shell.pipe_without_shell" || name == "shell.and_without_shell") {
+      success = false;
+      const char* cut_at = name == "shell.pipe_without_shell" ? "|" : "&&";
+      expected = "the job was not started: " + describe_cut(cut_at) + "\n";
+    }
     EXPECT_EQ(refused(config), "") << name;
     std::filesystem::remove(spool_path());
     const RunResult result = run(config);
