@@ -22,7 +22,7 @@ test('a new job shows few fields, and a refused value does not stay hidden', asy
   expect(await page.locator('.job-form :is(input, select, textarea):visible').count()).toBe(9);
   await page.getByLabel('Name', { exact: true }).fill('few');
   await press(page, 'Every night');
-  await page.getByText('When the clocks change, it still runs once.').waitFor();
+  await page.getByText('After an outage, the latest missed run starts up to 12h late.').waitFor();
   expect(await openTitles(page)).toEqual([]);
 
   const limits = page.locator('summary', { hasText: 'Limits' }).filter({ hasText: 'Maximum run time' });
@@ -48,7 +48,7 @@ test('a new job shows few fields, and a refused value does not stay hidden', asy
 });
 
 test('an edit makes no choices of its own, and shows the notices of the server', async () => {
-  await server.set('dump', 'pg_dump shop | gzip', { schedule: '0 30 2 * * *', owner: 'ops' });
+  await server.set('dump', `sh -c 'pg_dump shop | gzip' | wc`, { schedule: '0 30 2 * * *', owner: 'ops' });
   const before = await stored('dump');
   const seen = await open('/jobs/dump/show/settings');
   const { page } = seen;

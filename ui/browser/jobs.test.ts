@@ -30,7 +30,7 @@ test('a job is created, run, and its output is read as text', async () => {
   await finish(seen);
 });
 
-test('the form makes safe choices, and the description is shown', async () => {
+test('the form leaves the defaults to the server, and the description is shown', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;
   await page.getByLabel('Name', { exact: true }).fill('safe');
@@ -41,14 +41,13 @@ test('the form makes safe choices, and the description is shown', async () => {
   await page.getByText('starts up to 12h late').waitFor();
   await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByText('Checks the shop').waitFor();
-  expect(await server.call('GET', '/v1/jobs/safe')).toMatchObject({
+  const safe = await server.call('GET', '/v1/jobs/safe');
+  expect(safe).toMatchObject({
     tags: { role: 'dkron:1' },
-    executor_config: { expectCode: '2xx' },
     missed_runs: { policy: 'latest', window: '12h0m0s' },
-    notify_on: ['failure', 'missed'],
-    on_no_node: 'wait',
-    dst_policy: 'run_once_after_gap',
   });
+  for (const field of ['executor_config.expectCode', 'notify_on', 'on_no_node', 'dst_policy'])
+    expect(safe).not.toHaveProperty(field);
   await page.getByText('the job and its steps wait within the missed-run window').waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('row').getByText('Checks the shop').waitFor();
@@ -139,12 +138,12 @@ test('what a job says of its failures, its news and its days is set in the form'
     retry: { delay: '30s', jitter: 0.37 },
     max_run_time: '2h0m0s',
     concurrency: 'replace',
-    notify_on: ['failure', 'late'],
+    notify_on: ['failure', 'missed', 'late'],
     late_after: '10m0s',
     disable_after_failures: 3,
     expect_success_within: '26h0m0s',
     wait_for_node: '5m0s',
-    tags: { role: 'dkron:1' },
+    nodes: 1,
   });
   await finish(seen);
 });

@@ -5,10 +5,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import { launch } from './browser';
 import { Server } from './server';
 
-test('a page of another site cannot create a job, but a local page can', async () => {
+test('a page of another origin cannot create a job, unless it is listed', async () => {
   const site = createServer((_, response) => response.writeHead(200, { 'Content-Type': 'text/html' }).end());
   await new Promise<void>((resolve) => site.listen(0, '127.0.0.1', resolve));
+  const originOf = (host: string) => `http://${host}:${(site.address() as AddressInfo).port}`;
   const server = new Server();
+  server.flags = [`--cors-allowed-origins=${originOf('127.0.0.1')}`];
   const [browser] = await Promise.all([
     launch(['--host-resolver-rules=MAP other.test 127.0.0.1']),
     server.start(),
@@ -22,7 +24,7 @@ test('a page of another site cannot create a job, but a local page can', async (
 
   // A request without CORS needs no preflight, so the browser sends it whatever the server allows.
   const createJobFrom = async (host: string, name: string) => {
-    await page.goto(`http://${host}:${(site.address() as AddressInfo).port}/`);
+    await page.goto(originOf(host));
     const body = JSON.stringify({
       name,
       schedule: '@manually',
@@ -36,8 +38,10 @@ test('a page of another site cannot create a job, but a local page can', async (
   };
   await createJobFrom('other.test', 'foreign');
   await createJobFrom('localhost', 'local');
-  expect(await server.call('GET', '/v1/jobs')).toMatchObject([{ name: 'local' }]);
+  await createJobFrom('127.0.0.1', 'listed');
+  expect(await server.call('GET', '/v1/jobs')).toMatchObject([{ name: 'listed' }]);
   expect(await server.call('GET', '/v1/audit?result=denied')).toMatchObject([
+    { action: 'POST /v1/jobs', detail: expect.stringContaining('localhost') },
     { action: 'POST /v1/jobs', detail: expect.stringContaining('other.test') },
   ]);
 });

@@ -138,17 +138,17 @@ async function fillForm(page: Page, name: string) {
   await page.getByLabel('Schedule', { exact: true }).fill('@yearly');
 }
 
-test('the form chooses each for a job that uses its time, and drops it for a step', async () => {
+test('each is the default of a job that uses its time, and is dropped for a step', async () => {
   await server.set('prepare', 'true');
   const seen = await open('/jobs/create');
   const { page } = seen;
   await fillForm(page, 'archive');
-  await page.getByText('“Each” was chosen').waitFor();
   await press(page, 'Create job');
-  await page.getByText('so each time must succeed').waitFor();
   await page.getByText('each scheduled time', { exact: true }).waitFor();
   await page.getByRole('link', { name: 'Edit', exact: true }).click();
-  await openGroups(page, 'Dependencies');
+  await openGroups(page, 'Missed runs and clock changes', 'Dependencies');
+  expect(await page.getByLabel('Must succeed').textContent()).toContain('Default: each');
+  await page.getByLabel('Must succeed').selectOption('each');
   await page.getByLabel('Parent job', { exact: true }).fill('prepare');
   expect(await page.getByLabel('Must succeed').count()).toBe(0);
   await press(page, 'Review and save');

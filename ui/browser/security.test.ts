@@ -19,7 +19,13 @@ const { server, open } = useServer(
     for (const name of ['billing-run', 'billing-read', 'payroll']) await started.set(name, 'false');
     await started.run('billing-read');
   },
-  ['--acl-enabled', '--username=root', '--password=sesame', `--secrets-key-file=${keyFile}`, '--executors-allow=all'],
+  [
+    '--acl-enabled',
+    '--username=root',
+    '--password=sesame',
+    `--secrets-key-file=${keyFile}`,
+    '--executors-allow=all',
+  ],
 );
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });

@@ -99,7 +99,7 @@ class Matrix(ClusterTest):
     def test_an_agent_runs_jobs_and_cannot_speak_raft_or_dispatch(self):
         admin, agent = self.secured.admin, self.nodes["agent1"]
         admin.ok(self.follower, "POST", "/v1/jobs", {"name": "all", "schedule": "@manually", "executor": "shell",
-                                                     "executor_config": {"command": "true"}})
+                                                     "executor_config": {"command": "true"}, "nodes": "all"})
         self.assertEqual(admin.ok(self.follower, "POST", "/v1/jobs/all/run?wait=true")["success_count"], 4)
         for method in ("/types.v1.AgentService/AgentRun", "/dkron.v1.Dispatch/Runs"):
             self.assertEqual(self.row(lambda client: client.grpc(agent, method)[0]), "ffffff", method)

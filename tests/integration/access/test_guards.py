@@ -18,7 +18,7 @@ HOUR = {"from": "2020-01-01T00:00:00Z", "to": "2020-01-01T01:00:00Z"}
 
 
 def request_job(name, url, **config):
-    return job(name, executor="http", executor_config={"url": url, "method": "GET", **config})
+    return job(name, nodes="all", executor="http", executor_config={"url": url, "method": "GET", **config})
 
 
 class ConfinedJobs(ClusterTest):
@@ -64,10 +64,11 @@ class ConfinedJobs(ClusterTest):
                   f"--trusted-ca-file={secured.authority}", environment={"DKRON_TOKEN": admin.token},
                   stdin=f"amqps://{server.ip}:1/?certfile={certificate}&keyfile={key}")
         team.ok(server, "POST", "/v1/jobs", job("team-c", executor="rabbitmq", executor_config={"queue.name": "q"},
-                                                secrets={"config": {"url": "url"}}))
+                                                nodes="all", secrets={"config": {"url": "url"}}))
         assert_refused("team-c")
 
         message = (field(1, "team-e") + field(3, "@manually") + field(17, "grpc")
+                   + field(12, field(1, "role") + field(2, "dkron"))
                    + field(18, field(1, "protoset") + field(2, "/proc/self/environ")))
         self.assertEqual(team.grpc(server, "/types.v1.Dkron/SetJob", field(1, message))[0], "OK")
         assert_refused("team-e")
@@ -207,24 +208,26 @@ class AuditDetails(AccessTest):
     def test_a_record_says_what_changed(self):
         _, admin = self.secured()
 
-        def recorded(method, path, body=None):
-            admin.ok(method, path, body)
+        def recorded(method, path, body=None, is_refused=False):
+            self.assertEqual(admin.call(method, path, body).status >= 300, is_refused, path)
             record = admin.ok("GET", "/v1/audit?limit=1")[0]
             return record["result"], record.get("detail")
 
         jobs = [job("a", "tail -f /dev/null", schedule="0 0 0 1 1 *"), job("b", parent_job="a")]
         self.assertEqual(recorded("POST", "/v1/restore", jobs), ("ok", "stored 2 of 2: a, b"))
         self.assertEqual(len(admin.ok("GET", "/v1/audit?target=b")), 1)
-        self.assertEqual(recorded("POST", "/v1/restore", [job("big", "x" * 300_000)]), ("failed", "stored 0 of 1"))
+        self.assertEqual(recorded("POST", "/v1/restore", [job("big", "x" * 300_000)], is_refused=True),
+                         ("failed", "stored 0 of 1"))
         self.assertEqual(recorded("POST", "/v1/restore", []), ("unchanged", "stored 0 of 0"))
         self.assertEqual(recorded("POST", "/v1/jobs/b/toggle"), ("ok", "disabled"))
         self.assertEqual(recorded("POST", "/v1/jobs/b/toggle?disabled=true"), ("unchanged", "disabled"))
         self.assertEqual(recorded("POST", "/v1/busy/cancel?all=true"), ("unchanged", "runs canceled 0"))
         span = "from 2020-01-01T00:00:00Z to 2020-01-01T01:00:00Z"
-        self.assertEqual(recorded("POST", "/v1/jobs/a/backfill", {**HOUR, "dry_run": True}),
+        backfill = {**HOUR, "include_dependents": False}
+        self.assertEqual(recorded("POST", "/v1/jobs/a/backfill", {**backfill, "dry_run": True}),
                          ("unchanged", "dry run " + span))
         self.assertEqual(recorded("POST", "/v1/jobs/a/dismiss", HOUR), ("unchanged", span))
-        self.assertEqual(recorded("POST", "/v1/jobs/a/backfill", HOUR), ("ok", span))
+        self.assertEqual(recorded("POST", "/v1/jobs/a/backfill", backfill), ("ok", span))
         eventually(lambda: admin.ok("GET", "/v1/busy"), "the backfill's run has started")
         self.assertEqual(recorded("POST", "/v1/busy/cancel?all=true"), ("ok", "runs canceled 1: a"))
         admin.call("DELETE", "/v1/members/gone?force=true")

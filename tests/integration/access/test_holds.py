@@ -79,7 +79,7 @@ class Holds(ServerTest):
         s.set_job("blocked", parent_job="failing")
         s.set_job("stopped", "false", stop_on_failure=True)
         s.set_job("overdue", expect_success_within="1s")
-        s.set_job("missed", schedule="@every 1s", tags={"no": "node"})
+        s.set_job("missed", schedule="@every 1s", tags={"no": "node"}, on_no_node="fail")
         for name in ("fine", "failing", "stopped"):
             s.run(name)
         for reason, names in (("missed", "missed"), ("failing", "failing missed"), ("auto_disabled", "stopped"),
@@ -99,7 +99,7 @@ class Teams(AccessTest):
         team = admin.grant("team", {"job": {"team-*": {"capabilities": EVERYTHING, "tags": {"team": ["a"]}}}})
         admin.ok("POST", "/v1/jobs", job("other", executor_config={"command": "false"}))
         admin.ok("POST", "/v1/jobs", job("team-a", parent_job="other"))
-        admin.ok("POST", "/v1/jobs", job("nowhere", schedule="@every 1s", tags={"no": "node"}))
+        admin.ok("POST", "/v1/jobs", job("nowhere", schedule="@every 1s", tags={"no": "node"}, on_no_node="fail"))
         admin.ok("POST", "/v1/jobs/other/run?wait=true")
         follower = cluster.followers()[0]
         eventually(lambda: admin.at(follower).ok("GET", "/v1/missed?consistent=true")["jobs"], "a missed time")

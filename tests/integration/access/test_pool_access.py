@@ -49,7 +49,8 @@ class Quota(AccessTest):
         self.assertEqual([pool["name"] for pool in team.ok("GET", "/v1/pools")], ["team"])
         self.assert_denied(team.call("GET", "/v1/pools/other"), '"read"')
 
-        admin.ok("POST", "/v1/jobs", job("hidden", "sleep 600", pool="team"))
+        admin.ok("POST", "/v1/jobs", job("hidden", "sleep 600", pool="team", nodes="all"))
+        team.ok("POST", "/v1/jobs", job("team-a", pool="team", nodes="all"))
         self.addCleanup(admin.call, "POST", "/v1/busy/cancel?all=true")
         for name in ("hidden", "hidden", "team-a"):
             admin.ok("POST", f"/v1/jobs/{name}/run")

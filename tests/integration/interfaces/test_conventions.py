@@ -24,7 +24,8 @@ NAMES = {"JOB": "export", "STEP": "export", "--job": "export", "--pipeline": "ex
 # These accept a name that the cluster does not have.
 FREE_NAMES = {"acl policy apply NAME", "calendar set NAME", "context add NAME", "pool apply NAME", "secret set NAME",
               "recover merge NAME", "simulate --node", "simulate --pool"}
-REQUIRED_FLAGS = {"job backfill": "--from=3h --to=now --dry-run", "job hold": "--reason=test", "job rollback": "--to=1",
+REQUIRED_FLAGS = {"job backfill": "--from=3h --to=now --job-only --dry-run", "job hold": "--reason=test",
+                  "job rollback": "--to=1",
                   "pipeline mark": "--done --reason=test", "simulate": "--to=5h", "snapshot restore": "--only --yes",
                   "owed mark": "--reason=test",
                   "acl token create": "--policy=readonly",
@@ -125,7 +126,7 @@ class Conventions(unittest.TestCase):
 
     def test_help_is_grouped(self):
         for page, names in (("", "completion debug doc help keygen keys leave members plugins raft stop-jobs tls "
-                                 "version"),
+                                 "upgrade version"),
                             ("job", "executions ledger schema")):
             other = self.pages[page].text.partition("Other Commands:\n")[2].partition("\n\n")[0]
             self.assertEqual([line.split()[0] for line in other.splitlines()], names.split())
@@ -235,7 +236,7 @@ class Conventions(unittest.TestCase):
                                ("pipeline ls", "--since=+2h")):
             self.assertTrue(json.loads(self.succeed(*command.split(), "export", "--since", "2h", "-ojson")))
             self.assertFalse(json.loads(self.succeed(*command.split(), "export", empty, "-ojson")))
-        self.succeed("job", "backfill", "export", "--since", "4h", "--until", "2h", "--dry-run")
+        self.succeed("job", "backfill", "export", "--since", "4h", "--until", "2h", "--job-only", "--dry-run")
 
     def test_every_name_completes(self):
         for page, word, name in self.named_operands():

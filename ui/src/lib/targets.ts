@@ -35,7 +35,9 @@ export const nodeCount = (tags: StringMap) =>
 /** The tags without the one that only says "one node" or "all nodes". */
 export const narrowingTags = (tags: StringMap): StringMap =>
   Object.fromEntries(
-    Object.entries(tags).filter(([name, value]) => name !== 'role' || !['dkron', ANY_ONE_NODE.role].includes(value)),
+    Object.entries(tags).filter(
+      ([name, value]) => name !== 'role' || !['dkron', ANY_ONE_NODE.role].includes(value),
+    ),
   );
 
 /** A job without any tag would get one node. */

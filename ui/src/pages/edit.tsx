@@ -135,11 +135,7 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
         .filter(Boolean)
         .join('; ');
       dropDraft(slot);
-      const choice =
-        value.must_succeed && !edited.must_succeed
-          ? ' It uses its scheduled time, so each time must succeed.'
-          : '';
-      tell(`${value.name} was saved.${choice}${warning ? ` ${warning}` : ''}`, warning !== '');
+      tell(`${value.name} was saved.${warning ? ` ${warning}` : ''}`, warning !== '');
       client.setQueryData(['job', value.name], value);
       void client.invalidateQueries();
       onSaved(value);

@@ -201,7 +201,7 @@ Command upgrade_command() {
           .run = nullptr,
           .commands =
               {{.name = "check",
-                .summary = "List what an upgrade to this release will change",
+                .summary = "Show what an upgrade to this release will change",
                 .description =
                     "Run it with the new program against a cluster of the previous release, as\n"
                     "an administrator. Each FILE is the configuration file of a node. It lists\n"

@@ -123,7 +123,9 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
           title="More settings"
           note="Further settings of the executor"
           isSet={
-            known.length === 0 || rare.some(({ name }) => config[name]) || Object.keys(others).length > 0
+            known.length === 0 ||
+            rare.some((one) => config[one.name] && config[one.name] !== one.default) ||
+            Object.keys(others).length > 0
           }
         >
           {rare.map(field)}

@@ -60,7 +60,12 @@ export function useNodeChoice(draft: Draft, put: Put) {
         ? hasNodes
           ? { tags: uncounted, nodes: 1 }
           : { tags: onOneNode(tags) }
-        : { tags: uncounted, nodes: hasNodes ? 'all' : undefined, placement: undefined, prefer_tags: undefined },
+        : {
+            tags: uncounted,
+            nodes: hasNodes ? 'all' : undefined,
+            placement: undefined,
+            prefer_tags: undefined,
+          },
     );
     setRound(round + 1);
   };

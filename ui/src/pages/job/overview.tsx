@@ -10,9 +10,11 @@ import type { Job } from '../../api/types';
 import { groupAddress, runAddress } from '../../lib/addresses';
 import { CONCURRENCY, hasCalendars, ON_CLOSED, PLACEMENTS, schedulesOf } from '../../lib/draft';
 import { declaredInputs } from '../../lib/inputs';
+import { mustSucceed, namesScheduledTime } from '../../lib/must-succeed';
 import { durationScale } from '../../lib/scale';
 import { groupRuns, isRunning, type Run, runDuration, STATE_NAMES } from '../../lib/status';
 import { formatDuration, formatTime, isTime, shortDuration } from '../../lib/time';
+import { waitsByDefault } from '../../lib/timing';
 import { hideWebhook } from '../../lib/webhook';
 import { describeParents } from '../../lib/words';
 import { useZone } from '../../lib/preferences';
@@ -171,6 +173,7 @@ function What({ job }: { job: Job }) {
 }
 
 function Facts({ job }: { job: Job }) {
+  const onNoNode = job.on_no_node || (waitsByDefault(job) && 'wait');
   const missed = job.missed_runs;
   const failureLimit = job.stop_on_failure ? 1 : job.disable_after_failures;
   return (
@@ -231,9 +234,9 @@ function Facts({ job }: { job: Job }) {
             ? `${missed.policy}, within ${shortDuration(missed.window ?? '1m')}`
             : 'latest, within 1 min'}
         </Fact>
-        {job.on_no_node && (
+        {onNoNode && (
           <Fact name="If no node">
-            {job.on_no_node === 'wait'
+            {onNoNode === 'wait'
               ? 'the job and its steps wait within the missed-run window'
               : 'the run fails'}
           </Fact>
@@ -245,7 +248,9 @@ function Facts({ job }: { job: Job }) {
             {ON_CLOSED.find(([name]) => name === (job.on_closed || 'skip'))?.[1]}
           </Fact>
         )}
-        {job.must_succeed && <Fact name="Must succeed">{job.must_succeed} scheduled time</Fact>}
+        {(job.must_succeed || namesScheduledTime(job)) && (
+          <Fact name="Must succeed">{mustSucceed(job)} scheduled time</Fact>
+        )}
         {isTime(job.starts_at) && (
           <Fact name="Starts at">
             <Moment at={job.starts_at} />

@@ -187,7 +187,9 @@ export default function CatchUpDialog({
         )}
         <WriteButton
           className="primary"
-          disabled={total === 0 || start.isPending || (!dependents && chosen.some((job) => job.has_dependents))}
+          disabled={
+            total === 0 || start.isPending || (!dependents && chosen.some((job) => job.has_dependents))
+          }
           onClick={() => start.mutate()}
         >
           {start.isPending ? 'Starting …' : total > 0 ? `Start ${countOf(total, 'run', 'runs')}` : 'Start'}
