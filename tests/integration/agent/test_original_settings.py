@@ -142,7 +142,8 @@ class Settings(ServerTest):
         self.assertIn("unknown profile: moon", bad.stderr)
         for join, reason in (("provider=linode tag_name=a", "provider linode is not built in"),
                              ("provider=k8s selector=a", 'unknown key "selector"')):
-            self.assertIn(reason, check("--advertise-addr=127.0.0.1", f"--retry-join={join}").stderr)
+            self.assertIn(reason, check("--advertise-addr=127.0.0.1", f"--retry-join={join}",
+                                        "--allow-insecure-cluster").stderr)
         self.assertFalse((s.directory / "dkron.data").exists())
 
     def test_a_reload_tells_what_it_takes_over(self):

@@ -33,7 +33,7 @@ class StoredObjects(ClusterTest):
         return answer.json if answer.body else None
 
     def secured(self, servers):
-        cluster = self.cluster(servers=servers, arguments=["--acl-enabled"])
+        cluster = self.cluster(servers=servers, arguments=["--acl-enabled", "--executors-allow=all"])
         self.key = cluster.directory / "key"
         self.key.write_text(self.dkron("keygen"))
         for node in cluster.servers:
