@@ -43,7 +43,11 @@ class Release010(ServerTest):
     def assert_state(self, expected, actual):
         self.assertEqual(sorted(actual["jobs"]), sorted(expected["jobs"]))
         expected = copy.deepcopy(expected)
-        for entry in expected["jobs"].values():
+        for name, entry in expected["jobs"].items():
+            # Storing the defaults of cluster version 12 gives the current definition a later revision.
+            if "revision" in (current := entry["history"][0]):
+                revision = actual["jobs"][name]["history"][0]["revision"]
+                self.assertGreaterEqual(int(revision), int(current.pop("revision")), name)
             for execution in entry["executions"]:
                 if execution.get("lost"):
                     execution["output"] = RESTORED_OUTPUTS.get(execution["output"], execution["output"])
