@@ -11,6 +11,7 @@
 #include "core/state/start/waiting_times.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/numbers.h"
 #include "owed.pb.h"
 #include "random_job.h"
 #include "slot_wait.h"
@@ -184,6 +185,10 @@ void Promises::check_launch(const store::LaunchCommand& launch, const store::Lau
   const Duration delay = get_time(launch.now()) - time;
   if (history.backlog_until > time + delay) history.backlog_until = {};  // The clock went back.
   if (time_.now() - history.edited_at > kEditDelay) {
+    if (const auto most = whole_number<int>(job->nodes); most && launch.targets_size() > *most)
+      broken(job->uid, time, "a time is launched on more nodes than `nodes` allows");
+    if (!job->has_former_defaults && job->nodes.empty() && (!job->tags || job->tags->empty()))
+      broken(job->uid, time, "a job without tags has no number of nodes");
     const bool lacks_node =
         answer.reason() == LedgerRow::NO_TARGET || answer.reason() == LedgerRow::DRAINED;
     if (lacks_node && delay < promised_node_wait(*job))

@@ -3,6 +3,8 @@
 //   - No scheduled, queued or backfill run starts during a pause, and no run on a drained node.
 //   - A scheduled time starts at most once, also across a restore, and within the job's dates.
 //     It is launched again only if its run was lost, and never has a process.
+//   - A time is launched on no more nodes than `nodes` allows, and a job without tags has that
+//   field.
 //   - A time fails for lack of a node only after `wait_for_node`, or the window of `on_no_node`.
 //   - With the policy `all`, times that waited run oldest first, and concurrency skips none.
 //   - Only times before a resume or a restore are recorded as paused or restored.

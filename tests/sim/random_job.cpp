@@ -34,7 +34,8 @@ std::string random_schedule(Draw& d) {
   const Instant soon = (d.context.now + seconds(d.count(120))).floor_seconds();
   const std::uint64_t kind = d.random.below(12);
   if (kind == 0) return "@manually";
-  if (kind == 1) return "@at " + format_rfc3339(soon);
+  // One in four has passed, or nearly: a new job runs within its window, or is refused.
+  if (kind == 1) return "@at " + format_rfc3339(soon - seconds(d.random.below(4) == 0 ? 120 : 0));
   if (kind == 2) return "@after " + format_rfc3339(soon - seconds(20)) + " <PT1M";
   if (kind < 6) return "@every " + std::to_string(d.count(20)) + "s";
   return d.pick({"* * * * * *", "*/2 * * * * *", "*/5 * * * * *", "7,8,9 * * * * *", "0 * * * * *",

@@ -17,7 +17,7 @@ struct SlotWait {
 // `root` is the root of the run's pipeline, or else its own job.
 inline bool waits_too_long(const SlotWait& wait, const model::Job& root, Duration tolerance) {
   if (wait.length <= wait.max_wait + tolerance) return false;
-  if (wait.has_node || root.on_no_node != "wait") return true;
+  if (wait.has_node || !promises_node_wait(root)) return true;
   return std::min(wait.length, wait.leader_age) > promised_node_wait(root) + tolerance;
 }
 

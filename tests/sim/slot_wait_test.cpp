@@ -31,8 +31,10 @@ TEST_F(LongSlotWait, is_a_fault_if_the_run_has_a_node) {
   EXPECT_TRUE(is_fault());
 }
 
-TEST_F(LongSlotWait, is_a_fault_without_on_no_node) {
+TEST_F(LongSlotWait, is_a_fault_if_the_job_does_not_wait_for_a_node) {
   job_.on_no_node = "";
+  EXPECT_FALSE(is_fault());
+  job_.on_no_node = "fail";
   EXPECT_TRUE(is_fault());
 }
 
