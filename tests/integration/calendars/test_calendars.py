@@ -114,6 +114,7 @@ class Calendars(ServerTest):
         backup = [job for job in s.get("/v1/backup") if job["name"] == "keeps"]
         other = self.server().start()
         refused = other.call("POST", "/v1/restore?format=json", backup)
+        self.assertEqual(refused.status, 422)
         self.assertRegex("\n".join(refused.json), "^fail create keeps\nerror keeps: .*calendar.*kept")
         self.assertRegex(refused.headers["X-Dkron-Warning"], "^job keeps: .*calendar.*kept")
         self.put("kept", "2032-05-01", server=other)

@@ -59,7 +59,10 @@ Response RestoreReport::finish() {
   add_warning_header(exchange_, header);
   // The body still says what has become of each job.
   const int status = failures_ == 0 ? 200 : is_unavailable_ ? 503 : 422;
-  return Response::json(status, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
+  Response response = Response::json(status, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
+  if (failures_ > 0)
+    response.code = is_unavailable_ ? ErrorCode::Unavailable : ErrorCode::InvalidArgument;
+  return response;
 }
 
 // Dkron 4's clients expect a string that holds the list, so each line is escaped twice for them.
