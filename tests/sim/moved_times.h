@@ -15,6 +15,14 @@ inline Duration delay_by_schedule(const model::Job& job) {
   return has_delay ? schedule->delay() : Duration(0);
 }
 
+// A time that has passed counts only within its window, and only if the leader found no such job.
+inline bool is_first_time_of_timer(const model::Job& job, Instant time, Instant now, Instant next) {
+  if (time > now) return next == time;
+  const Duration window =
+      job.missed().policy == model::MissedPolicy::Skip ? Duration(0) : job.missed().window;
+  return next.is_zero() || (next == time && now - time <= std::max<Duration>(window, seconds(5)));
+}
+
 // Whether `next` is the time `pending` of the job before the edit, with the edited job's delay. It
 // must still be a time of the job, whatever else the edit has changed.
 inline bool is_moved_by_jitter(const model::Job& before, const model::Job& edited, Instant pending,

@@ -379,7 +379,7 @@ void Witness::check_first(const Watched& before, const model::Job& job, Instant 
     switch (schedule->kind()) {
       case cron::Schedule::Kind::Manually: right = next.is_zero(); break;
       case cron::Schedule::Kind::At:
-        right = next == (schedule->instant() > now ? schedule->instant() : Instant());
+        right = is_first_time_of_timer(job, schedule->instant(), now, next);
         break;
       case cron::Schedule::Kind::After:
         right = next.is_zero() || next == schedule->instant();

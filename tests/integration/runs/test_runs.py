@@ -97,12 +97,13 @@ class Runs(ServerTest):
         self.assertEqual((plain.json, plain.headers["X-Dkron-Warning"]), ('["success create back1"]', "job back1: " + told["back1"]))
         self.assertNotIn("X-Dkron-Warning", s.call("POST", "/v1/restore", jobs[1:2]).headers)
 
-    def test_a_misspelt_member_is_told_and_none_of_those_that_the_server_writes(self):
+    def test_a_misspelt_member_is_refused_and_none_of_those_that_the_server_writes(self):
         s = self.shared
         job = {"name": "misspelt", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}}
         answer = s.call("POST", "/v1/jobs", {**job, "retrys": 3})
-        self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]),
-                         (201, 'unknown field "retrys" is ignored; did you mean "retry"?'))
+        self.assertEqual(answer.status, 400)
+        self.assertRegex(answer.text, 'unknown field .*retrys.*did you mean .*retry')
+        self.assertEqual(s.call("POST", "/v1/jobs", job).status, 201)
         self.assertNotIn("X-Dkron-Warning", s.call("POST", "/v1/jobs", s.get("/v1/jobs/misspelt")).headers)
 
     def test_the_process_learns_which_run_it_is(self):
