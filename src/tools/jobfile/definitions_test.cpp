@@ -81,9 +81,9 @@ TEST(Definitions, reports_every_bad_entry_with_its_line) {
       kTestNow);
   EXPECT_THAT(read.errors, ElementsAre(HasSubstr("a.yaml:1: job a: Job.retries"),
                                        HasSubstr("a.yaml:2: calendar c: \"soon\""),
-                                       HasSubstr("--from kubernetes")));
-  EXPECT_THAT(read.warnings, ElementsAre(HasSubstr("a.yaml:4: job b: unknown field"),
-                                         HasSubstr("is defined again at a.yaml:5")));
+                                       HasSubstr("--from kubernetes"),
+                                       HasSubstr("a.yaml:4: job b: unknown field")));
+  EXPECT_THAT(read.warnings, ElementsAre(HasSubstr("is defined again at a.yaml:5")));
 }
 
 }  // namespace

@@ -96,8 +96,10 @@ TEST(Plan, omitted_fields_are_reset_unless_the_server_has_written_them) {
       "{name: a, schedule: '@daily', disabled: true, owner: o, jitter: 60s,"
       " metadata: {dkron_set: s}}");
   const std::string job = "name: a\nschedule: '@daily'\njitter: 1m\n";
+  cluster.jobs["a"].value->disabled_by_file = true;
   EXPECT_THAT(cluster.diff(job), HasSubstr("  - disabled: true\n  - owner: \"o\"\n"));
   cluster.has_token = true;
+  cluster.jobs["a"].value->disabled_by_file = false;
   cluster.jobs["a"].value->disabled_reason = "a run failed";
   EXPECT_EQ(cluster.diff(job), "");
   EXPECT_TRUE(cluster.plan(job).jobs.at(0).stays_disabled);
@@ -142,13 +144,12 @@ TEST(Plan, files_without_a_job_prune_nothing_by_default) {
   }
 }
 
-TEST(Plan, warns_about_a_job_that_joins_a_set_through_its_metadata) {
+TEST(Plan, a_new_job_does_not_join_a_set_through_its_metadata) {
   const std::string rest = ", schedule: '@daily', metadata: {dkron_set: s}}";
   FileCluster cluster("{name: a" + rest);
-  EXPECT_THAT(cluster.plan("{name: copy" + rest).file_warnings,
-              ElementsAre(HasSubstr("job copy: metadata.dkron_set adds it to the set s")));
-  EXPECT_THAT(cluster.plan("{name: copy" + rest, "s").file_warnings, ElementsAre());
-  EXPECT_THAT(cluster.plan("{name: a" + rest).file_warnings, ElementsAre());
+  EXPECT_EQ(set_of(*cluster.plan("{name: copy" + rest).jobs.at(0).after), "");
+  EXPECT_EQ(set_of(*cluster.plan("{name: copy" + rest, "s").jobs.at(0).after), "s");
+  EXPECT_EQ(set_of(*cluster.plan("{name: a" + rest).jobs.at(0).after), "s");
 }
 
 TEST(Plan, warns_when_an_update_may_remove_the_mark_of_a_confined_job) {
