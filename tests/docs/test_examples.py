@@ -252,7 +252,10 @@ class Examples(PageTest):
         path = configure(server, hold)
         server.arguments.append(f"--config={path}")
         cluster.start()
-        (ready,) = bodies(page, "console")
+        check, ready = bodies(page, "console")
+        (path.parent / "agent1.yml").write_text("acl-enabled: true\n")
+        configure(server, "allow-insecure-cluster: true\n")
+        self.run_block(check.replace("./dkron", "dkron").replace("agent1.yml", "etc/agent1.yml"), server)
         for command in shell_commands(page) + shell_commands(rollback):
             if command.startswith("sudo apt install"):
                 systemctl("restart", server)
@@ -322,7 +325,7 @@ class Examples(PageTest):
         check, cutover = bodies(page, "console")
         self.run_block(check.replace("old-server", old.ip), new)
         self.assertEqual(new.get("/v1/jobs"), [])
-        disabled = f"$ {shell_command(page, '--disabled')}\n"
+        disabled = f"$ {shell_command(page, 'import http://old-server')}\n"
         for block, running in ((disabled, old), (cutover, new), (bodies(rollback, "console")[0], old), (cutover, new)):
             self.run_block(block.replace("old-server", old.ip), new)
             self.assertEqual([server for server in (old, new) if not server.get("/v1/jobs/report")["disabled"]],
@@ -340,7 +343,7 @@ class Examples(PageTest):
             server.stop()
             key = run_dkron("keygen").stdout
             (server.directory / "old.key").write_text(key)
-            configure(server).write_text(f"encrypt: {key}")
+            configure(server).write_text(f"acl-enabled: false\nencrypt: {key}")
             server.start()
 
         self.follow("docs/operations/tls.md", cluster, {"a server with a gossip key": restart_with_gossip_key})

@@ -1,6 +1,7 @@
 """The Helm chart against a real control plane. soak_helm.py has the slow scenarios."""
 
 import base64
+import http.client
 import json
 import socket
 import ssl
@@ -10,6 +11,7 @@ import unittest
 import yaml
 
 import cases
+import golden_grpc
 from harness import DEADLINE_S
 from helm_release import CHART, NAMESPACE, SERVERS, WITHOUT_AUTH, ReleaseTest
 from kubernetes_cluster import PROGRAMS
@@ -112,6 +114,19 @@ class Release(ReleaseTest):
             "resourceAttributes": {"namespace": namespace, "verb": verb, "group": "batch" if kind == "jobs" else "",
                                    "resource": kind, "subresource": subresource}}})["status"]["allowed"]
 
+    def assert_closed(self, server, context):
+        """To a foreign web page, a foreign host name and an RPC client, all without credentials."""
+        for headers, status in (({"Origin": "https://page.example"}, 403), ({"Host": "page.example"}, 401)):
+            connection = http.client.HTTPSConnection(server.ip, 8080, context=context, timeout=DEADLINE_S)
+            self.addCleanup(connection.close)
+            connection.request("POST", "/v1/jobs", "{}", headers)
+            self.assertEqual(connection.getresponse().status, status)
+        authority = self.cluster.directory / "dkron-ca.pem"
+        authority.write_text(self.kubelet.secret("dkron-tls")["tls.crt"])
+        response = golden_grpc.call(f"{server.ip}:6868", "/types.v1.Dkron/SetJob", b"",
+                                    ["--http2", "--cacert", str(authority)], "https")
+        self.assertEqual(response[0], "Unauthenticated")
+
     def make_extensions(self):
         """Returns the settings for a plugin and two processor files."""
         plugin = self.cluster.directory / "image/plugins/dkron-executor-own"
@@ -152,6 +167,7 @@ class Release(ReleaseTest):
         context = ssl.create_default_context(cadata=self.kubelet.secret("dkron-tls")["tls.crt"])
         for host in ("localhost", "dkron-api", f"{first.name}.dkron-peers.{NAMESPACE}.svc"):
             context.wrap_socket(socket.create_connection((first.ip, 8080), DEADLINE_S), server_hostname=host).close()
+        self.assert_closed(first, context)
         kit = first.execute("dkron", "recovery-kit", "save", "-", "--config=/etc/dkron/dkron.json")
         self.assertIn("BEGIN DKRON RECOVERY KIT", self.output(kit))
         self.dkron("recovery-kit", "confirm")
