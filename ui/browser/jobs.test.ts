@@ -23,7 +23,7 @@ test('a job is created, run, and its output is read as text', async () => {
   await page.getByLabel('Output').getByText('<b id=bad>hi</b>').waitFor();
   expect(await page.locator('#bad').count()).toBe(0);
   expect(await page.getByText('red', { exact: true }).getAttribute('class')).toBe('ansi-c1');
-  expect((await server.call('GET', '/v1/jobs/hello')).tags).toEqual({ role: 'dkron:1' });
+  expect(await server.call('GET', '/v1/jobs/hello')).toMatchObject({ tags: null, nodes: 1 });
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('link', { name: 'Recent results. Success: 1' }).click();
   await page.getByRole('list', { name: 'Runs' }).getByText('Manual · node1').waitFor();
@@ -42,12 +42,16 @@ test('the form leaves the defaults to the server, and the description is shown',
   await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByText('Checks the shop').waitFor();
   const safe = await server.call('GET', '/v1/jobs/safe');
-  expect(safe).toMatchObject({
-    tags: { role: 'dkron:1' },
-    missed_runs: { policy: 'latest', window: '12h0m0s' },
+  const plain = await server.call('POST', '/v1/jobs', {
+    name: 'plain',
+    description: 'Checks the shop',
+    schedule: '@daily',
+    executor: 'http',
+    executor_config: { method: 'GET', url: `${server.address}/health` },
   });
-  for (const field of ['executor_config.expectCode', 'notify_on', 'on_no_node', 'dst_policy'])
-    expect(safe).not.toHaveProperty(field);
+  await server.call('DELETE', '/v1/jobs/plain');
+  const window = { policy: 'latest', window: '12h0m0s' };
+  expect(safe).toEqual({ ...plain, id: 'safe', name: 'safe', missed_runs: window });
   await page.getByText('the job and its steps wait within the missed-run window').waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('row').getByText('Checks the shop').waitFor();

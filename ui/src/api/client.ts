@@ -23,6 +23,9 @@ export const isMissing = (error: unknown) =>
 /** Somebody else was faster than a change that named its condition. */
 export const isOvertaken = (error: unknown) => error instanceof ApiError && error.status === 412;
 
+export const needsUpgrade = (error: unknown) =>
+  error instanceof ApiError && error.detail === 'cluster_version_too_low';
+
 type Listener = (isReached: boolean) => void;
 const listeners = new Set<Listener>();
 

@@ -1,7 +1,6 @@
 // The part of a job that people write, kept while it is being written.
 import type { Job } from '../api/types';
 import { forget, recall, remember } from './storage';
-import { ANY_ONE_NODE } from './targets';
 
 export type Draft = Omit<Partial<Job>, 'processors'> & {
   name: string;
@@ -45,7 +44,6 @@ export const EMPTY_JOB: Draft = {
   timezone: '',
   executor: 'shell',
   executor_config: { command: '' },
-  tags: ANY_ONE_NODE,
   concurrency: 'allow',
   retries: 0,
   disabled: false,

@@ -1,5 +1,6 @@
 // Which nodes a job's tags stand for: every node that has them all; "value:2" takes two of them.
 import type { Member, StringMap } from '../api/types';
+import type { Draft } from './draft';
 
 export function matchingNodes(
   members: Member[],
@@ -19,9 +20,6 @@ export function matchingNodes(
   return { nodes: count === 0 ? [] : nodes, count: Math.min(count, nodes.length) };
 }
 
-/** Every node has the tag role=dkron. */
-export const ANY_ONE_NODE = { role: 'dkron:1' };
-
 const partsOf = (value: string) => String(value).split(':');
 
 /** The lowest count in the tags; Infinity if they have none. */
@@ -32,24 +30,17 @@ export const nodeCount = (tags: StringMap) =>
       .map((parts) => (parts.length === 2 ? Number.parseInt(parts[1]!, 10) || 0 : Infinity)),
   );
 
-/** The tags without the one that only says "one node" or "all nodes". */
-export const narrowingTags = (tags: StringMap): StringMap =>
+export const withoutCounts = (tags: StringMap): StringMap =>
   Object.fromEntries(
-    Object.entries(tags).filter(
-      ([name, value]) => name !== 'role' || !['dkron', ANY_ONE_NODE.role].includes(value),
-    ),
+    Object.entries(tags).map(([name, value]) => [
+      name,
+      partsOf(value).length === 2 ? partsOf(value)[0]! : value,
+    ]),
   );
 
-/** A job without any tag would get one node. */
-export function onAllNodes(tags: StringMap): StringMap {
-  const entries = Object.entries(narrowingTags(tags)).map(([name, value]) => [
-    name,
-    partsOf(value).length === 2 ? partsOf(value)[0]! : value,
-  ]);
-  return entries.length > 0 ? Object.fromEntries(entries) : { role: 'dkron' };
-}
-
-export function onOneNode(tags: StringMap): StringMap {
-  const all = onAllNodes(tags);
-  return { ...all, role: `${all.role ?? 'dkron'}:1` };
+/** The same choice of nodes for a cluster that is being upgraded, and does not have `nodes` yet. */
+export function withCountInTags({ nodes, ...job }: Draft): Draft {
+  if (typeof nodes !== 'number') return job;
+  const tags = withoutCounts(job.tags ?? {});
+  return { ...job, tags: { ...tags, role: `${tags.role ?? 'dkron'}:${nodes}` } }; // Every node has this tag.
 }

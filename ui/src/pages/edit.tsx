@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react';
 import { Link, useNavigate, useSearchParams } from 'react-router';
 import { useQueryClient } from '@tanstack/react-query';
-import { change, isOvertaken, jobPath } from '../api/client';
+import { change, isOvertaken, jobPath, needsUpgrade } from '../api/client';
 import { previewQuery, useJob } from '../api/queries';
 import { session } from '../api/session';
 import type { Job } from '../api/types';
@@ -20,7 +20,7 @@ import {
   withSuggestedWindow,
   writtenPart,
 } from '../lib/draft';
-import { onOneNode } from '../lib/targets';
+import { withCountInTags } from '../lib/targets';
 import { withoutRefused } from '../lib/timing';
 import { requiredTags } from '../lib/usable';
 import { hasHiddenWebhook, hideWebhook, restoreWebhook } from '../lib/webhook';
@@ -117,19 +117,20 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
       .catch(() => undefined);
     return withSuggestedWindow(draft, preview?.missed_run_window);
   };
+  const send = (job: Draft) =>
+    isNew
+      ? change<Job>('POST', 'v1/jobs', job, { 'If-None-Match': '*' })
+      : change<Job>('PUT', jobPath(slot), job, etag ? { 'If-Match': etag } : {});
   const save = async () => {
     if (!edited) return;
     setSaving(true);
     setProblem('');
     try {
-      const answer = isNew
-        ? await change<Job>('POST', 'v1/jobs', await completed(edited), { 'If-None-Match': '*' })
-        : await change<Job>(
-            'PUT',
-            jobPath(slot),
-            { ...edited, name: slot },
-            etag ? { 'If-Match': etag } : {},
-          );
+      const job = isNew ? await completed(edited) : { ...edited, name: slot };
+      const answer = await send(job).catch((error: unknown) => {
+        if (job.nodes === undefined || !needsUpgrade(error)) throw error;
+        return send(withCountInTags(job));
+      });
       const value = { ...answer.value, etag: answer.etag };
       const warning = [answer.warning, answer.notice && `Notice: ${answer.notice}`]
         .filter(Boolean)
@@ -291,7 +292,7 @@ export function EditPage() {
   );
   const base = model.data
     ? { ...EMPTY_JOB, tags: null, ...writtenPart(model.data), name: `${from}-copy`, metadata }
-    : { ...fresh, tags: onOneNode(requiredTags(session.get().self?.write_rules)) };
+    : { ...fresh, tags: requiredTags(session.get().self?.write_rules), nodes: 1 };
   return (
     <div className="page job">
       <header className="job-head">

@@ -4,7 +4,7 @@ import { useActiveRegion, useExecutors, useMembers } from '../../api/queries';
 import { session } from '../../api/session';
 import type { StringMap } from '../../api/types';
 import { type Draft, PLACEMENTS, type Put } from '../../lib/draft';
-import { matchingNodes, narrowingTags, nodeCount, onAllNodes, onOneNode } from '../../lib/targets';
+import { matchingNodes, nodeCount, withoutCounts } from '../../lib/targets';
 import { allowsTags, canRun, rulesFor, selectableTags, type WriteRule } from '../../lib/usable';
 import { Choice, DurationField, PairsField, Select } from '../../parts/fields';
 import { Group } from './group';
@@ -25,7 +25,7 @@ function describeRules(rules: WriteRule[]): string {
   return `Your permissions require these node tags: ${choices.join(', or ')}.`;
 }
 
-/** The choice of one or all nodes and the node tags are shown apart, but both edit `tags`, unless the job has `nodes`. */
+/** The number of nodes is in `nodes`, or in the count of a tag. */
 export function useNodeChoice(draft: Draft, put: Put) {
   const members = useMembers().data ?? [];
   const region = useActiveRegion();
@@ -53,27 +53,16 @@ export function useNodeChoice(draft: Draft, put: Put) {
   ];
   if (choice === 'some') options.push(['some', `${count} nodes`]);
   const choose = (next: string) => {
-    const hasNodes = draft.nodes !== undefined;
-    const uncounted = hasNodes && nodeCount(tags) === Infinity ? draft.tags : onAllNodes(tags);
-    put(
-      next === 'one'
-        ? hasNodes
-          ? { tags: uncounted, nodes: 1 }
-          : { tags: onOneNode(tags) }
-        : {
-            tags: uncounted,
-            nodes: hasNodes ? 'all' : undefined,
-            placement: undefined,
-            prefer_tags: undefined,
-          },
-    );
+    put({
+      tags: withoutCounts(tags),
+      ...(next === 'one' ? { nodes: 1 } : { nodes: 'all', placement: undefined, prefer_tags: undefined }),
+    });
     setRound(round + 1);
   };
-  // The choice of one node stays unless the typed tags have a count of their own.
+  // The number of nodes stays unless the typed tags have a count of their own.
   const narrow = (typed: StringMap) => {
-    if (nodeCount(typed) !== Infinity) put({ tags: typed, nodes: undefined });
-    else if (draft.nodes !== undefined) put({ tags: typed });
-    else put({ tags: choice === 'one' ? onOneNode(typed) : onAllNodes(typed) });
+    const kept = draft.nodes ?? (count === Infinity ? 'all' : count);
+    put({ tags: typed, nodes: nodeCount(typed) === Infinity ? kept : undefined });
   };
   const status = !isAllowed ? describeRules(rules) : members.length > 0 && describeNodes(matching);
   const hasProblem = !isAllowed || matching.nodes.length === 0;
@@ -98,13 +87,13 @@ export function NodesGroup({ nodes, draft, put }: { nodes: NodeChoice; draft: Dr
     <Group
       title="Nodes"
       note="Tags that a node must have, and how one is chosen"
-      isSet={hasPlacement || Object.keys(narrowingTags(tags)).length > 0 || !!draft.wait_for_node}
+      isSet={hasPlacement || Object.keys(tags).length > 0 || !!draft.wait_for_node}
       hasError={!isAllowed}
     >
       <PairsField
         key={round}
         label="Node tags"
-        value={narrowingTags(tags)}
+        value={tags}
         names={tagNames}
         onChange={(typed) => narrow(typed ?? {})}
         hint="Only nodes with all of these tags are used. Add “:2” to a value to run on two of them."
