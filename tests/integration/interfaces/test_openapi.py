@@ -69,7 +69,8 @@ class OpenApi(unittest.TestCase):
         call_described(s, "PUT", "/v1/calendars/holidays", {"dates": ["2030-01-01"]})
         week = {"from": "2024-03-01T00:00:00Z", "to": "2024-03-07T00:00:00Z"}
         for is_dry_run in (True, False):
-            call_described(s, "POST", "/v1/jobs/first/backfill", {**week, "dry_run": is_dry_run})
+            call_described(s, "POST", "/v1/jobs/first/backfill",
+                           {**week, "include_dependents": False, "dry_run": is_dry_run})
         for path in ("/debug/vars", "/v1/openapi.json", "/v1/executors", "/v1/plugins", "/v1/cluster/health",
                      "/v1/cluster/version", "/v1/peers", "/v1/agent/config", "/v1/auth/methods", "/v1/acl/self",
                      "/v1/scheduler", "/v1/calendars", "/v1/recovery/report", "/v1/schedule/preview?schedule=@daily",

@@ -216,10 +216,11 @@ test('members that the page does not know are kept', () => {
 
 test('of what people are told is each end until they choose', () => {
   const draft = (change: Partial<Draft>): Draft => ({ name: 'a', ...change });
-  expect(newsOf(draft({}))).toEqual(['success', 'failure']);
-  expect(newsOf(draft({ metadata: { notify: 'failure' } }))).toEqual(['failure']);
+  expect(newsOf(draft({}))).toEqual(['success', 'failure', 'missed']);
+  expect(newsOf(draft({ metadata: { notify: 'failure' } }))).toEqual(['failure', 'missed']);
   expect(newsOf(draft({ notify_on: ['none'] }))).toEqual([]);
-  expect(withNews(draft({}), ['failure', 'success'])).toEqual({});
+  expect(withNews(draft({}), ['failure', 'missed', 'success'])).toEqual({});
+  expect(withNews(draft({}), ['success', 'failure'])).toEqual({ notify_on: ['success', 'failure'] });
   expect(withNews(draft({}), [])).toEqual({ notify_on: ['none'] });
   expect(withNews(draft({}), ['failure', 'late'])).toEqual({
     notify_on: ['failure', 'late'],
