@@ -61,9 +61,9 @@ class Defaults(AccessTest):
         _, admin = self.secured()
         reader, operator = holder(admin, "readonly"), holder(admin, "operator")
         config = {"method": "GET", "url": f"http://{admin.server.ip}:1/a?key={SECRET}", "username": "me",
-                  "password": SECRET, "headers": json.dumps([f"Authorization: Bearer {SECRET}"]), "debug": "true"}
+                  "password": SECRET, "headers": json.dumps([f"X-Api-Key: {SECRET}"]), "debug": "true"}
         admin.ok("POST", "/v1/jobs", job("web", executor="http", executor_config=config))
-        admin.ok("POST", "/v1/jobs", job("sh", f"true --password {SECRET}"))
+        admin.ok("POST", "/v1/jobs", job("sh", f"true -H 'Authorization: Bearer {SECRET}'"))
         admin.ok("POST", "/v1/jobs/web/run?wait=true")
         admin.ok("POST", "/v1/jobs/sh/run?wait=true", {"env": {"A": SECRET}})
         paths = ["jobs", "backup"]
@@ -137,8 +137,8 @@ class BehindAProxy(AccessTest):
         for proxy.status, proxy.target, error in ((301, server.address, "redirects to " + server.address),
                                                   (307, address + "/sign-in", "redirects to " + address + "/sign-in"),
                                                   (200, "", "sign-in page")):
-            for line in (f"job apply {file}", "job delete kept", "job disable kept", "job run kept", "job hold kept",
-                         "pool apply p --max-running=1", "scheduler pause"):
+            for line in (f"job apply {file}", "job delete kept", "job disable kept", "job run kept",
+                         "job hold kept --reason=test", "pool apply p --max-running=1", "scheduler pause"):
                 with self.subTest(status=proxy.status, line=line):
                     result = run_dkron(*line.split(), "--api-addr", address)
                     self.assertEqual(result.returncode, 1, result.stdout + result.stderr)
