@@ -40,7 +40,8 @@ class CatchUp(ServerTest):
         self.dkron("scheduler", "resume", "--missed=skip")
         eventually(lambda: self.missed("a") and self.missed("b"), "the times are missed")
         self.assertIn("add job names", self.dkron("catch-up", "--since", "yesterday"))
-        self.assertIn("add --yes", self.dkron("catch-up", "--all", status=1))
+        self.assertRegex(self.dkron("catch-up", "--all", "--yes", status=1), "nothing was started.*--job-only")
+        self.assertIn("add --yes", self.dkron("catch-up", "--all", "--job-only", status=1))
         self.assertIn("unknown filter", self.dkron("catch-up", "--where", "onwer=a", "--yes", status=1))
         self.assertEqual([job["job"] for job in s.get("/v1/missed?cursor=b")["jobs"]], ["b"])
         self.assertEqual(self.catch_up("b", "--latest")["to_run"], 1)
@@ -112,7 +113,8 @@ class CatchUp(ServerTest):
             self.assertIn("T17:00:00Z: ", self.dkron("job", "explain", "a", time))
         self.assertEqual(call_described(s, "GET", "/v1/jobs/a/explain?at=2024-03-01T16:00:00Z")["nearest"],
                          "2024-03-01T17:00:00Z")
-        self.assertIn("1 time", self.dkron("job", "backfill", "a", "--from=yesterday", "--to=yesterday", "--dry-run"))
+        self.assertIn("1 time", self.dkron("job", "backfill", "a", "--from=yesterday", "--to=yesterday", "--job-only",
+                                           "--dry-run"))
 
 
 class Outage(ClusterTest):

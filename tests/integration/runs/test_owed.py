@@ -306,7 +306,7 @@ class Owed(OwedTest):
 
     def test_a_poller_has_one_entry_until_it_succeeds(self):
         self.work.fail("poll")
-        self.add("poll", schedule="@every 1s")
+        self.add("poll", schedule="@every 1s", must_succeed="latest")
         self.node.wait_finished("poll", 2)
         entry, = self.node.get("/v1/owed")["entries"]
         self.assertGreaterEqual(entry["count"], 2)
@@ -432,12 +432,14 @@ class Owed(OwedTest):
         self.dkron("snapshot", "restore", snapshot, "--yes")
         self.assertEqual([entry["code"] for entry in self.node.get("/v1/owed")["entries"]], ["may_have_run"])
 
-    def test_create_chooses_each_and_saving_suggests_it(self):
+    def test_a_job_that_uses_its_scheduled_time_must_succeed_each_time(self):
         self.assertIn("Must succeed: each", self.dkron(
             "job", "create", "load", "--schedule=@daily", "printenv", "DKRON_SCHEDULED_AT"))
         job = self.node.get("/v1/jobs/load")
-        self.assertEqual(job.pop("must_succeed"), "each")
-        self.assertIn("must_succeed", self.node.call("POST", "/v1/jobs", job).headers["X-Dkron-Notice"])
+        self.work.fail("sync")
+        self.add("sync", schedule="@every 1s")
+        entries = eventually(lambda: self.node.get("/v1/owed")["entries"], "a time is owed")
+        self.assertEqual(entries[0]["must_succeed"], "each")
         self.assertEqual(self.node.call("POST", "/v1/jobs", {**job, "must_succeed": "all"}).status, 400)
 
     def test_simulate_counts_owed_times(self):

@@ -56,7 +56,7 @@ class PauseAndDrain(ClusterTest):
         self.assertRegex(self.dkron(server, "members"), rf"(?m)^{worker.name} .* yes ")
         server.run("anywhere")
         self.assertEqual([run["node_name"] for run in server.executions("anywhere")], [server.name])
-        server.set_job("pinned", schedule="@every 1s", tags={"kind": "worker"})
+        server.set_job("pinned", schedule="@every 1s", tags={"kind": "worker"}, on_no_node="fail")
         self.assertEqual(eventually(lambda: server.ledger("pinned"), "the job is due")[0]["reason"], "drained")
         self.assertRegex(run_dkron("status", "--api-addr", server.address).stdout,
                          r"pinned, .*was drained.*\n +Next step: Use `dkron node undrain`.*`dkron owed finish pinned`")

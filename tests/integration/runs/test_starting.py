@@ -187,7 +187,7 @@ class Starting(ServerTest):
     def test_saving_says_when_a_window_limits_a_wait(self):
         def notice(**fields):
             job = {"name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"},
-                   "on_no_node": "fail"}
+                   "on_no_node": "fail", "nodes": 1}
             return self.s.call("POST", "/v1/jobs", {**job, **fields}).headers.get("X-Dkron-Notice")
 
         window = {"policy": "latest", "window": "1h"}
