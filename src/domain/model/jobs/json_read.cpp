@@ -343,7 +343,8 @@ class IgnoredParts {
   void add_unknown(const std::string& path, const JsonValue& value) {
     // Comparing names takes time, and a request can have very many.
     if (warnings_ == nullptr || ++unknown_ > kUnknownMembersCompared) return;
-    const std::string_view closest = find_closest(path);
+    const bool is_unrelated = !value.is(ValueKind::Map) && std::ranges::contains(kOwnWords, path);
+    const std::string_view closest = is_unrelated ? "" : find_closest(path);
     const std::string field = "unknown field " + go::quote(path);
     const std::string hint = closest.empty() ? "" : "; did you mean " + go::quote(closest) + "?";
     if (is_strict() || (refusals_ != nullptr && has_value(value) && is_near_miss(path, closest)))
@@ -382,6 +383,8 @@ class IgnoredParts {
   }
 
  private:
+  // Keys that clients send with a text, and that only look like `nodes` and `outputs`.
+  static constexpr std::string_view kOwnWords[] = {"notes", "output"};
   static constexpr std::string_view kNestedFields[] = {"missed_runs.policy", "missed_runs.window",
                                                        "retry.delay",        "retry.max_delay",
                                                        "retry.factor",       "retry.jitter"};
@@ -428,7 +431,8 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
     if (find_job_field(name) == nullptr) {
       // The ID repeats the name, and the API adds a job's troubles on request.
       // Exports of release 1.3.0 can have the last of these.
-      if (name != "id" && name != "troubles" && name != "ignored_http_status") ignored->add_unknown(name, entry);
+      if (name != "id" && name != "troubles" && name != "ignored_http_status")
+        ignored->add_unknown(name, entry);
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);
     }
@@ -541,7 +545,8 @@ Result<Job> parse_job(std::string_view text, bool take_computed,
         body.more->to_string() +
         ": the text after the job is ignored");
   }
-  return body.value.is(ValueKind::Null) ? Job{} : read_job(body.value, take_computed, warnings, refusals);
+  return body.value.is(ValueKind::Null) ? Job{}
+                                        : read_job(body.value, take_computed, warnings, refusals);
 }
 
 bool has_malformed_characters(std::string_view json) {
