@@ -77,8 +77,10 @@ bool counts_by_node(const store::JobDefinition& definition) {
 }
 
 bool is_spent(const store::JobDefinition& definition, const store::JobState& state) {
+  // Not as instants: an absent changed_at, as the oldest jobs have, was stored as an empty time.
   return state.has_spent_version() && definition.ephemeral() &&
-         model::get_time(state.spent_version()) == model::get_time(definition.changed_at());
+         state.spent_version().seconds() == definition.changed_at().seconds() &&
+         state.spent_version().nanos() == definition.changed_at().nanos();
 }
 
 bool is_at_active_limit(const store::JobDefinition& definition, const store::JobState& state) {
