@@ -211,9 +211,9 @@ Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& g
       !state::needs_consent(group.example)) {
     const std::string time =
         group_time(group.example.kind() == OwedEntry::LATEST ? group.last : group.first);
-    OwedNextStep step =
-        advise_command("Fix any cause. To start the job outside its period, run ",
-                       {"job", "backfill", advice.target, "--from", time, "--to", time});
+    OwedNextStep step = advise_command(
+        "Fix any cause. To start the job outside its period, run ",
+        {"job", "backfill", advice.target, "--from", time, "--to", time, "--job-only"});
     step.text += ", and check the status again when it has ended";
     return step;
   }
