@@ -65,7 +65,7 @@ TEST_F(PipelineSteps, resumed_steps_wait_for_their_key_and_for_each_other) {
   save("x", locked);
   run("a");
   end("a");
-  fail("b");
+  fail("bc");
   run("x");
   resume_run();
   std::int64_t second = 0;
@@ -74,7 +74,7 @@ TEST_F(PipelineSteps, resumed_steps_wait_for_their_key_and_for_each_other) {
     EXPECT_EQ(bench_.count("g/"), 1U);
     end(name);
   }
-  EXPECT_EQ(started(), "abxbcd");
+  EXPECT_EQ(started(), "abcxbcd");
 }
 
 TEST_F(PipelineSteps, a_lost_step_starts_again_only_on_request) {

@@ -124,8 +124,8 @@ TEST_F(Simulation, jobs_with_one_concurrency_key_exclude_each_other) {
   add("backup", "0 0 1 * * *", key, minutes(45));
   add("vacuum", "0 30 0-2 * * *", key);
   run();
-  EXPECT_EQ(ledger(1), (Lines{"00:30 launched", "01:30 skipped concurrency", "02:30 launched"}));
-  EXPECT_EQ(report.jobs[1].ledger[1].blocked_by_job, 0U);
+  EXPECT_EQ(ledger(1), (Lines{"00:30 launched", "01:30 late queued", "02:30 launched"}));
+  EXPECT_EQ(report.peak.runs, 1U);
 }
 
 TEST_F(Simulation, max_active_runs_skips_or_queues_a_time_while_a_step_runs) {
@@ -241,7 +241,7 @@ TEST_F(Simulation, reports_what_clock_changes_skip_move_and_repeat) {
   using Changes = std::vector<ClockChange>;
   set_range("2027-01-01T00:00:00Z", hours(24) * 365);
   scenario.server_zone = TimeZone::load("Europe/Berlin").value();
-  add("default", "0 30 2 * * *", R"("jitter":"2h")");
+  add("reference", "0 30 2 * * *", R"("jitter":"2h","dst_policy":"reference")");
   add("once", "0 30 2 * * *", R"("dst_policy":"run_once_after_gap")");
   add("skip", "0 30 2 * * *", R"("dst_policy":"skip")");
   add("hourly", "0 30 * * * *");
@@ -258,13 +258,13 @@ TEST_F(Simulation, reports_what_clock_changes_skip_move_and_repeat) {
   EXPECT_EQ(report.jobs[1].counts.runs, 365U);
   EXPECT_EQ(report.jobs[2].counts.runs, 364U);
   EXPECT_EQ(report.jobs[3].counts.runs, 8'760U);
-  EXPECT_EQ(failure("dst"), "dst: a clock change skips or repeats a run: default");
+  EXPECT_EQ(failure("dst"), "dst: a clock change skips or repeats a run: reference");
 }
 
 TEST_F(Simulation, counts_the_times_that_a_clock_change_affects) {
   set_range("2027-01-01T00:00:00Z", hours(24) * 365);
   scenario.server_zone = TimeZone::load("Europe/Berlin").value();
-  add("default", "0 */15 2 * * *");
+  add("reference", "0 */15 2 * * *", R"("dst_policy":"reference")");
   add("once", "0 */15 2 * * *", R"("dst_policy":"run_once_after_gap")");
   add("due-anyway", "0 */15 2,3 * * *", R"("dst_policy":"run_once_after_gap")");
   run();

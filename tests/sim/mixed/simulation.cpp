@@ -142,7 +142,10 @@ class MixedNodes final : private rpc::RunClient {
     const bool has_time = !run.scheduled_at.is_zero();
     if (run.pipeline && !run.pipeline->values.empty()) return "its parent's values";
     if (contains(request, "command", "DKRON_OUTPUT")) return "its own values";
-    if (is_http && has_time && clock_.wall() - run.scheduled_at >= hours(1)) return "its past time";
+    // Outside a backfill, an HTTP step may run on Dkron 4, which sends it no headers.
+    const bool is_step = run.origin.cause == model::RunOrigin::Cause::Parent;
+    if (is_http && has_time && !is_step && clock_.wall() - run.scheduled_at >= hours(1))
+      return "its past time";
     if (run.inputs) return "its inputs";
     if (contains(request, "command", "DKRON_FENCE")) return "its fence";
     if (is_http || !has_time) return nullptr;

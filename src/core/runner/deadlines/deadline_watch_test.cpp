@@ -272,7 +272,13 @@ TEST_F(Deadlines, widening_the_period_of_a_step_adds_none_for_the_past) {
               testing::UnorderedElementsAre(HasSubstr("b@300 missed"), HasSubstr("c@300 missed")));
 }
 
-TEST_F(Deadlines, a_one_off_job_is_not_deleted_before_its_report) {
+// From the next version on, the job would also stay for the time that it owes.
+class DeadlinesOfDeletableJobs : public testing_support::Deadlines {
+ protected:
+  DeadlinesOfDeletableJobs() : Deadlines(state::kOldestLiveVersion) {}
+};
+
+TEST_F(DeadlinesOfDeletableJobs, a_one_off_job_is_not_deleted_before_its_report) {
   root("finish_by: '20s' delete_after_ns: 2000000000", 100,
        "@at " + format_rfc3339(at(kStart + 100)));
   pass_until(101);

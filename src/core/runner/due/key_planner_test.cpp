@@ -89,7 +89,7 @@ TEST_F(KeyOrder, a_queued_time_that_expired_behind_a_run_does_not_cost_its_job_t
   EXPECT_EQ(started(), "xab");
 }
 
-TEST_F(KeyOrder, a_turn_that_meets_a_manual_run_is_still_skipped_with_forbid) {
+TEST_F(KeyOrder, a_turn_that_meets_a_manual_run_of_another_job_waits_again) {
   save("x", on_key());
   save("p", "");
   save("b", on_key("forbid") + "parent_job: 'p'");
@@ -108,7 +108,7 @@ TEST_F(KeyOrder, a_turn_that_meets_a_manual_run_is_still_skipped_with_forbid) {
   pass_until(4);
   finish_last();
   pass_until(6);
-  EXPECT_EQ(started(), "xpax");
+  EXPECT_EQ(started(), "xpaxb");
 }
 
 TEST_F(KeyOrder, a_catch_up_that_cannot_queue_goes_before_a_newer_queued_time) {

@@ -47,7 +47,7 @@ std::optional<store::SetNextCommand> plan_moved_next(const AdoptionSource& sourc
 using Adoption = std::optional<std::vector<raft::Command>>;
 
 Result<Adoption> plan_default_changes(const AdoptionSource& source,
-                               const std::vector<std::uint64_t>& uids) {
+                                      const std::vector<std::uint64_t>& uids) {
   const store::Reader& reader = source.store.reader();
   DK_ASSIGN(const auto cluster, state::read_cluster_defaults(reader, source.server_zone));
   if (cluster.are_former) return Adoption();
@@ -121,7 +121,8 @@ void DefaultsAdopter::adopt_next() {
       outcomes ? adopt_next() : retry_later(uids);
     });
   };
-  if (!term_.read([source, uids] { return plan_default_changes(source, uids); }, then)) retry_later(uids);
+  if (!term_.read([source, uids] { return plan_default_changes(source, uids); }, then))
+    retry_later(uids);
 }
 
 void DefaultsAdopter::retry_later(const std::vector<std::uint64_t>& uids) {

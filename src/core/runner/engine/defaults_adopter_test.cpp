@@ -56,6 +56,7 @@ TEST_F(DefaultsAdopterTest, a_new_leader_finishes_it_and_leaves_a_newer_edit_alo
   for (std::size_t i = 0; i <= DefaultsAdopter::kJobsPerEntry; ++i)
     bench_.set_job(testing_support::job_named("j" + std::to_string(i)));
   raise_to(state::kSafeDefaultsVersion);
+  ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
   adopter_.emplace(services_);
   leader_.work();
   store::JobDefinition edited = testing_support::job_named("j7");

@@ -12,8 +12,8 @@ using testing_support::kStart;
 // The job "a" is due at second 10, and has a delete_after of 20 seconds.
 class JobExpiryTest : public testing_support::LeaderFixture {
  protected:
-  JobExpiryTest() {
-    bench_.raise_version(state::kMaxClusterVersion);
+  explicit JobExpiryTest(state::ClusterVersion version = state::kMaxClusterVersion) {
+    bench_.raise_version(version);
     job_.set_schedule("@at " + format_rfc3339(at(kStart + 10)));
     job_.set_delete_after_ns(Duration(seconds(20)).count());
   }
@@ -58,7 +58,14 @@ class JobExpiryTest : public testing_support::LeaderFixture {
   store::JobDefinition job_ = testing_support::job_named("a");
 };
 
-TEST_F(JobExpiryTest, counts_from_the_end_of_a_failed_run_under_the_next_leader_too) {
+// The period of a job whose work is undone. From the next version on, such a job also stays while
+// it owes that work, which would hide the period.
+class UndoneJobExpiry : public JobExpiryTest {
+ protected:
+  UndoneJobExpiry() : JobExpiryTest(state::kOldestLiveVersion) {}
+};
+
+TEST_F(UndoneJobExpiry, counts_from_the_end_of_a_failed_run_under_the_next_leader_too) {
   job_.set_ephemeral(true);
   job_.set_stop_on_failure(true);
   save();
@@ -69,7 +76,7 @@ TEST_F(JobExpiryTest, counts_from_the_end_of_a_failed_run_under_the_next_leader_
   expect_deletion_at(70);
 }
 
-TEST_F(JobExpiryTest, a_missed_time_counts_from_when_it_was_recorded) {
+TEST_F(UndoneJobExpiry, a_missed_time_counts_from_when_it_was_recorded) {
   save();
   pass_until(200);
   become_leader();
@@ -108,7 +115,7 @@ TEST_F(JobExpiryTest, deletes_nothing_during_a_pause) {
   EXPECT_EQ(jobs_at(102), 0U);
 }
 
-TEST_F(JobExpiryTest, a_timer_that_a_hold_skipped_counts_from_the_release) {
+TEST_F(UndoneJobExpiry, a_timer_that_a_hold_skipped_counts_from_the_release) {
   save();
   set_held(true);
   become_leader();
@@ -118,7 +125,7 @@ TEST_F(JobExpiryTest, a_timer_that_a_hold_skipped_counts_from_the_release) {
   expect_deletion_at(120);
 }
 
-TEST_F(JobExpiryTest, a_period_that_ends_in_a_pause_starts_again_unless_the_job_succeeded) {
+TEST_F(UndoneJobExpiry, a_period_that_ends_in_a_pause_starts_again_unless_the_job_succeeded) {
   save();
   run_until(11, false);
   bench_.pause(25);
@@ -127,7 +134,7 @@ TEST_F(JobExpiryTest, a_period_that_ends_in_a_pause_starts_again_unless_the_job_
   expect_deletion_at(120);
 }
 
-TEST_F(JobExpiryTest, a_period_that_begins_in_a_pause_starts_at_the_resume) {
+TEST_F(UndoneJobExpiry, a_period_that_begins_in_a_pause_starts_at_the_resume) {
   save();
   become_leader();
   pass_until(10);
@@ -138,7 +145,7 @@ TEST_F(JobExpiryTest, a_period_that_begins_in_a_pause_starts_at_the_resume) {
   expect_deletion_at(45);
 }
 
-TEST_F(JobExpiryTest, a_pause_within_the_period_does_not_extend_it) {
+TEST_F(UndoneJobExpiry, a_pause_within_the_period_does_not_extend_it) {
   save();
   run_until(11, false);
   bench_.pause(15);
@@ -147,7 +154,7 @@ TEST_F(JobExpiryTest, a_pause_within_the_period_does_not_extend_it) {
   expect_deletion_at(31);
 }
 
-TEST_F(JobExpiryTest, a_period_that_ends_in_an_outage_starts_again) {
+TEST_F(UndoneJobExpiry, a_period_that_ends_in_an_outage_starts_again) {
   save();
   run_until(11, false);
   step_down();
@@ -165,7 +172,7 @@ TEST_F(JobExpiryTest, an_outage_does_not_keep_a_job_that_succeeded) {
   EXPECT_EQ(jobs_at(102), 0U);
 }
 
-TEST_F(JobExpiryTest, a_forward_clock_step_is_an_outage) {
+TEST_F(UndoneJobExpiry, a_forward_clock_step_is_an_outage) {
   save();
   run_until(11, false);
   pass_until(15);
@@ -173,7 +180,7 @@ TEST_F(JobExpiryTest, a_forward_clock_step_is_an_outage) {
   expect_deletion_at(1'021);
 }
 
-TEST_F(JobExpiryTest, a_recovery_starts_the_period_again) {
+TEST_F(UndoneJobExpiry, a_recovery_starts_the_period_again) {
   save();
   run_until(11, false);
   step_down();
@@ -185,7 +192,7 @@ TEST_F(JobExpiryTest, a_recovery_starts_the_period_again) {
   expect_deletion_at(50);
 }
 
-TEST_F(JobExpiryTest, a_job_in_a_paused_pool_counts_from_the_resume) {
+TEST_F(UndoneJobExpiry, a_job_in_a_paused_pool_counts_from_the_resume) {
   store::Pool pool;
   pool.set_name("db");
   bench_.apply(state::Kind::SetPool, pool);
@@ -200,7 +207,7 @@ TEST_F(JobExpiryTest, a_job_in_a_paused_pool_counts_from_the_resume) {
   expect_deletion_at(320);
 }
 
-TEST_F(JobExpiryTest, a_child_waits_for_its_parent_and_then_goes_first) {
+TEST_F(UndoneJobExpiry, a_child_waits_for_its_parent_and_then_goes_first) {
   save();
   job_.set_name("b");
   job_.set_parent_job("a");

@@ -73,6 +73,7 @@ TEST_P(DefaultRules, a_manual_run_respects_forbid_unless_the_user_opts_out) {
   command.set_has_default_concurrency(true);
   EXPECT_EQ(bench_.apply(state::Kind::ManualRun, command).detail,
             GetParam() ? ErrorDetail::ConflictingRun : ErrorDetail::None);
+  settle();
   run("a");
   EXPECT_EQ(started(), either("aa", "aaa"));
 }

@@ -40,8 +40,10 @@ TEST_F(AdviceOnOwed, an_older_healthy_pipeline_run_does_not_hide_a_hung_run_on_t
   end("a");
   pass_until(120);
   run("x");
-  pass_until(215);
-  ASSERT_EQ(owed(), "210+1 missed");
+  pass_until(225);
+  EXPECT_TRUE(bench_.state("a").has_hung_run());
+  pass_until(315);
+  ASSERT_EQ(owed(), "310+1 missed");
   EXPECT_EQ(advice().target, "x");
 }
 

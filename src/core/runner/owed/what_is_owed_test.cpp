@@ -102,11 +102,10 @@ TEST_P(WhatIsOwed, times_behind_a_hung_run) {
 
 class SkippedBeforeAHang : public testing_support::OwedFixture {
  protected:
-  // The job "a" is due once an hour, and its first time meets a run of "x" that began at 0.
+  // The job "a" is due once an hour, and its first time meets a manual run that began at 0.
   SkippedBeforeAHang() {
-    save("x", "concurrency: 'forbid' concurrency_key: 'k'");
-    save("a", "concurrency: 'forbid' concurrency_key: 'k'", 10);
-    run("x");
+    save("a", "concurrency: 'forbid'", 10);
+    run("a");
     pass_until(11);
   }
 };
@@ -119,8 +118,8 @@ TEST_F(SkippedBeforeAHang, is_owed_as_soon_as_the_run_hangs) {
 }
 
 TEST_F(SkippedBeforeAHang, is_not_owed_if_the_run_ends_in_time) {
-  end("x");
-  run("x");
+  fail("a");
+  run("a");
   pass_until(200);
   EXPECT_EQ(owed(), "");
 }
@@ -138,7 +137,7 @@ TEST_F(SkippedBeforeAHang, is_found_by_the_next_leader_but_not_after_its_dismiss
 TEST_F(SkippedBeforeAHang, is_not_owed_after_a_manual_success) {
   run("a");
   pass_until(12);
-  end("a");
+  report("a", open_runs("a").back().group(), "success: true");
   pass_until(100);
   EXPECT_EQ(owed(), "");
 }

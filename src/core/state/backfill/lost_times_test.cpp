@@ -1,6 +1,7 @@
 // A scheduled time is done only if its work started, and a lost one runs again at most once.
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/definitions/job_facts.h"
 #include "core/state/runs/late_fixture.h"
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/runs/run_history.h"
@@ -467,7 +468,9 @@ TEST_F(LostTimes, an_ephemeral_timer_can_be_caught_up) {
   EXPECT_EQ(verdict(), "unknown");
   launch_catch_up();
   end(End::Success);
-  EXPECT_EQ(bench_.count("j/"), 0U);
+  // The leader then deletes it.
+  EXPECT_TRUE(is_spent(bench_.definition("a"), bench_.state("a")));
+  EXPECT_FALSE(bench_.state("a").has_owed());
 }
 
 }  // namespace

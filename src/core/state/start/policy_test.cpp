@@ -70,6 +70,11 @@ const std::map<std::string, Arrange> kSituations = {
      }},
     {"rival, queue", [](auto& facts, auto&) { add_rival(facts, Concurrency::Queue); }},
     {"rival, forbid", [](auto& facts, auto&) { add_rival(facts, Concurrency::Forbid); }},
+    {"own run, forbid",
+     [](auto& facts, auto&) {
+       add_rival(facts, Concurrency::Forbid);
+       facts.rivals.taken.everywhere->job_name.clear();
+     }},
     {"rival, catch-up",
      [](auto& facts, auto& run) {
        add_rival(facts, Concurrency::Forbid);
@@ -147,7 +152,8 @@ TEST(StartPolicy, has_these_cells_now_and_at_cluster_version_9) {
       {"own turn", {"WWWRR.WW .....", "......WW ....."}},
       {"turn of rival", {"QQQ.R.WW .....", "......WW ....."}},
       {"rival, queue", {"QQQ.R.WW .....", ""}},
-      {"rival, forbid", {"SSSRR.WW .....", "SSS.R.WW ....."}},
+      {"rival, forbid", {"QQQ.R.WW .....", "SSS.R.WW ....."}},
+      {"own run, forbid", {"SSSRR.WW .....", "SSS.R.WW ....."}},
       {"rival, catch-up", {"WWWRR.WW .....", "WSS.R.WW ....."}},
       {"pipeline canceled", {"..S....S .....", "........ ....."}},
       {"behind", {"..S..... .....", "........ ....."}},

@@ -126,9 +126,9 @@ TEST(JobRefusals, a_request_may_have_unrelated_and_empty_fields_but_a_file_may_n
   for (const char* fields : {R"("disable": true)", R"("retrys": 3, "retires": 3)",
                              R"("parentJob": "b")", R"("retry": {"dely": "1s"})", "} {"})
     EXPECT_TRUE(refused(fields, false)) << fields;
-  for (const char* fields : {R"("disable": false)", R"("tag": {})", R"("run_on_create": true)",
-                             R"("notes": "x")", R"("output": "x")", R"("tasks": 1)",
-                             R"("owner": "a", "owner": "b")"}) {
+  for (const char* fields :
+       {R"("disable": false)", R"("tag": {})", R"("run_on_create": true)", R"("notes": "x")",
+        R"("output": "x")", R"("tasks": 1)", R"("owner": "a", "owner": "b")"}) {
     EXPECT_FALSE(refused(fields, false)) << fields;
     EXPECT_TRUE(refused(fields, true)) << fields;
   }
