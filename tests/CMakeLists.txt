@@ -181,6 +181,7 @@ dkron_integration_test(golden_grpc TIMEOUT 180
 dkron_integration_test(golden_metrics TIMEOUT 180
   SOURCES lib/telemetry agent/metrics tests/golden/metrics)
 dkron_integration_test(metrics TIMEOUT 180 SOURCES lib/telemetry agent/metrics)
+dkron_integration_test(job_metrics TIMEOUT 120 SOURCES agent/metrics)
 dkron_integration_test(monitoring TIMEOUT 180
   SOURCES agent/metrics deploy/monitoring docs/operations/prometheus.md docs/reference/alert-rules.md)
 dkron_integration_test(openapi TIMEOUT 120 SOURCES roles/api ui/lint-openapi.mjs)

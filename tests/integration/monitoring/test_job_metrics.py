@@ -51,7 +51,7 @@ class LastRuns(ClusterTest):
 class Corners(ServerTest):
     def test_an_attempt_that_never_started_has_no_duration_and_deleted_executions_no_series(self):
         server = self.server(arguments=["--enable-prometheus"]).start()
-        server.set_job("nowhere", schedule=soon(1), tags={"kind": "absent"})
+        server.set_job("nowhere", schedule=soon(1), tags={"kind": "absent"}, on_no_node="fail")
         found = eventually(lambda: SUCCESS in (found := by_job(server)) and found, "the failure")
         self.assertEqual((found[SUCCESS], found.get(DURATION)), ({"nowhere": 0}, None))
         self.assertLess(server.call("DELETE", "/v1/jobs/nowhere/executions").status, 300)
