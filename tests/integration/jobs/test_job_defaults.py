@@ -107,7 +107,8 @@ class OneServer(ServerTest):
         for text in (refused.text, self.apply(half, status=1)):
             for lost in ("&&", "timout", "disable"):
                 self.assertIn(lost, text)
-        for config in ({"command": "a > f"}, {"command": "a", "env": "A=1,2"}, {"command": "a", "shell": "yes"}):
+        for config in ({"command": "a > f"}, {"command": "a", "env": "A=1,2"}, {"command": "a", "shell": "yes"},
+                       {"command": "a\nb\n"}):
             self.assertEqual(self.node.call("POST", "/v1/jobs", job("rotate", config=config)).status, 400, config)
         self.assertEqual(self.node.get("/v1/jobs"), [])
         tolerated = job("client", config={"command": "exit 1", "project": "x", "timout": ""}, run_on_create=True)
@@ -160,6 +161,7 @@ class OneServer(ServerTest):
         self.apply(timer)
         eventually(lambda: not self.node.get("/v1/jobs"), "the timer has run, and is deleted")
         self.assertIn("skipped", self.apply(timer))
+        self.assertIn("skipped: it has already run", self.dkron("job", "diff", "-", stdin=json.dumps(timer)))
         self.assertEqual((self.node.directory / "runs").read_text(), "ran\n")
         old = job("old", schedule=soon(-100))
         self.assertEqual(self.node.call("POST", "/v1/jobs", old).status, 400)

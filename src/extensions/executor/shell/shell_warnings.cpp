@@ -39,8 +39,7 @@ void check_words(const ShellWords& split, std::vector<std::string>* warnings) {
       {'`', "the command's backquotes are passed on as text, so nothing is substituted"},
       {'*', "the command's pattern is passed on as text, so it matches no files"},
       {'~', "the command's ~ is passed on as text, not as the home directory"},
-      {'#', "the command's # starts no comment, so the words after it become arguments"},
-      {'\n', "the command's lines run as one command, so later lines become arguments"}};
+      {'#', "the command's # starts no comment, so the words after it become arguments"}};
   static constexpr std::string_view kBuiltins[] = {"cd",   "export", "source", ".",    "exec",
                                                    "set",  "ulimit", "umask",  "if",   "for",
                                                    "exit", "eval",   "while",  "unset"};
@@ -152,11 +151,17 @@ std::string describe_cut(std::string_view shell_operator) {
 std::vector<Dropped> find_dropped_in_shell(const Config& config, const ShellOptions& options) {
   std::vector<Dropped> dropped;
   const std::string_view command = find_value(config, "command");
-  if (command.find_first_of(";&|<>") != command.npos &&
+  if (command.find_first_of(";&|<>\n") != command.npos &&
       !go::parse_bool(find_value(config, "shell")).value_or(false)) {
     const auto split = split_shell_words(command, options.words_of_4_0);
     if (split && !split->lossy_operator.empty())
       dropped.push_back({"command", describe_cut(split->lossy_operator), split->drops_command});
+    // Such lines may be meant as arguments, so a stored job goes on running.
+    if (split && split->literal_syntax.contains('\n')) {
+      dropped.push_back({"command",
+                         "the command's later lines do not run, but become arguments of the first; "
+                         R"(join them, or set "shell": "true" to run them in a shell)"});
+    }
   }
   if (const auto env = parse_env(find_value(config, "env"))) add_cut_variables(*env, &dropped);
   return dropped;

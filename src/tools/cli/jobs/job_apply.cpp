@@ -70,6 +70,18 @@ Result<void> await_current_state(const JobStore& store, const jobfile::Definitio
   return {};
 }
 
+// Only the server remembers a one-off job that has run and been deleted.
+void skip_finished_jobs(const JobStore& store, jobfile::Plan* plan) {
+  std::erase_if(plan->jobs, [&](const jobfile::JobStep& step) {
+    if (step.action != Action::Create) return false;
+    if (!step.after->ephemeral && step.after->delete_after == Duration(0)) return false;
+    const auto tried = store.try_out(step);
+    if (tried || tried.error().detail != ErrorDetail::AlreadySucceeded) return false;
+    plan->skipped.push_back({step.name, step.file, "it has already run"});
+    return true;
+  });
+}
+
 Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now,
                                       bool writes) {
   const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), flags.is_on("prune"), now,
@@ -89,6 +101,7 @@ Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Insta
   print_warnings(plan->file_warnings);
   print_notes("error: ", plan->errors);
   const std::size_t errors = definitions->errors.size() + plan->errors.size();
+  if (errors == 0 && !writes) skip_finished_jobs(store, &*plan);
   if (errors == 0) return plan;
   return fail(ErrorCode::Conflict,
               "found " + count_text(errors, "error") + "; nothing was changed");
@@ -202,10 +215,6 @@ Result<std::size_t> try_steps(const JobStore& store, std::string_view noun,
     const auto warnings = store.try_out(step);
     if (!warnings && warnings.error().code != ErrorCode::Io) return fail(warnings.error());
     const std::string label = step_label(noun, step) + ": ";
-    if (!warnings && warnings.error().detail == ErrorDetail::AlreadySucceeded) {
-      print_line(step_label(noun, step) + " would be skipped: it has already run");
-      continue;
-    }
     if (!warnings) {
       print_notes("error: ", {label + warnings.error().message});
       ++refused;
