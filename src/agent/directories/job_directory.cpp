@@ -111,7 +111,7 @@ Result<Path> open_job_directory(const config::Config& config) {
   }
   if (!is_marked) {
     DK_TRY(write_file_durably(mark, ""));
-    log_job_directory(*directory, "initial-job-dir");
+    log_job_directory(*directory, config.has_default_job_dir ? "job-dir" : "initial-job-dir");
   }
   return directory;
 }

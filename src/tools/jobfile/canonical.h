@@ -12,13 +12,13 @@
 
 #include "domain/model/calendars/calendar.h"
 #include "domain/model/jobs/job.h"
+#include "domain/model/jobs/job_set.h"
 #include "lib/codec/document.h"
 #include "store.pb.h"
 
 namespace dkron::jobfile {
 
-// The metadata key that holds the name of the set under which a job was applied.
-inline constexpr const char* kSetKey = "dkron_set";
+using model::kSetKey;
 
 std::string short_duration(std::string text);  // "1h0m0s" becomes "1h".
 

@@ -51,6 +51,7 @@ struct CalendarDefinition {
 struct PoolDefinition {
   Source source;
   store::Pool pool;
+  bool says_unlimited = false;
 };
 
 struct DestinationDefinition {

@@ -180,6 +180,7 @@ Result<void> Planner::add_pool(const PoolDefinition& definition) {
   DK_ASSIGN(const auto stored, cluster_.find_pool(pool.name()));
   PoolStep step{Action::Create, pool.name(), definition.source.file,
                 stored.value,   pool,        stored.is_denied};
+  step.says_unlimited = definition.says_unlimited;
   if (step.before) {
     const bool is_same = pool_request_body(*step.before) == pool_request_body(pool);
     step.action = is_same ? Action::Keep : Action::Update;

@@ -92,6 +92,7 @@ struct PoolStep {
   std::optional<store::Pool> before{};
   store::Pool after{};
   bool is_unreadable = false;
+  bool says_unlimited = false;  // Otherwise the server keeps a limit that holds back runs.
 };
 
 struct DestinationStep {

@@ -176,9 +176,21 @@ class OneServer(ServerTest):
         self.apply(job("b", disabled=False))
         self.assertFalse(self.node.get("/v1/jobs/b")["disabled"])
 
+    def test_a_file_that_omits_a_limit_does_not_start_the_runs_that_wait(self):
+        pool = {"kind": "pool", "name": "db"}
+        self.apply({**pool, "max_running": 1}, job("slow", config={"command": "sleep 60"}, pool="db"))
+        for _ in range(2):
+            self.node.run("slow", wait=False)
+        self.assertIn("would all start", self.apply(pool, status=1))
+        self.apply({**pool, "max_running": "unlimited"})
+        eventually(lambda: self.node.get("/v1/pools/db")["running"] == 2, "both run")
+
     def test_a_prune_spares_copies_and_owed_work(self):
         self.apply(job("kept"), job("owing", config={"command": "false"}, schedule=soon(1)), flags=["--set=s"])
         self.apply({**self.node.get("/v1/jobs/kept"), "name": "copy"})
+        sent = self.node.call("POST", "/v1/jobs", {**self.node.get("/v1/jobs/kept"), "name": "sent"})
+        self.assertFalse(sent.json["metadata"])
+        self.node.call("DELETE", "/v1/jobs/sent")
         eventually(lambda: self.node.get("/v1/jobs?attention=owed"), "the failed time is owed")
         prune = ["--set=s", "--prune", "--yes"]
         self.assertIn("still owes work", self.apply(job("kept"), job("new"), flags=prune, status=1))

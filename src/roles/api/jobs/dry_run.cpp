@@ -1,6 +1,7 @@
 #include "roles/api/jobs/dry_run.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <utility>
 
 #include "coordination/cluster/version_gate.h"
@@ -12,6 +13,7 @@
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/job_set.h"
 #include "domain/model/jobs/job_size.h"
 #include "extensions/executor/dropped.h"
 #include "extensions/executor/file_settings.h"
@@ -94,6 +96,17 @@ Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
   });
 }
 
+// A prune must not delete a copy of a job of its set. Only a job that was read has an `id`.
+bool is_copy_from_set(const Services& services, const Exchange& exchange, const model::Job& job) {
+  state::JobRef stored;
+  if (!job.metadata || !job.metadata->contains(model::kSetKey) ||
+      origin_of(exchange) != model::JobOrigin::Request || services.index.find(job.name, &stored))
+    return false;
+  boost::system::error_code error;
+  const boost::json::value sent = boost::json::parse(exchange.request().body, error);
+  return sent.is_object() && sent.get_object().contains("id");
+}
+
 }  // namespace
 
 model::JobOrigin origin_of(const Exchange& exchange) {
@@ -106,6 +119,7 @@ Result<model::Job> read_sent_job(const Services& services, const Exchange& excha
   auto job =
       model::parse_job(exchange.request().body, take_computed, warnings,
                        origin_of(exchange) == model::JobOrigin::Request ? &refusals : nullptr);
+  if (job && is_copy_from_set(services, exchange, *job)) job->metadata->erase(model::kSetKey);
   if (!job || refusals.texts.empty()) return job;
   // One error names everything, although the leader checks the executor's settings.
   for (executor::Dropped& dropped : executor::find_dropped(services.executors, *job))

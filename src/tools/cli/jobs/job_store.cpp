@@ -107,6 +107,10 @@ Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResu
   return warnings;
 }
 
+std::string request_body_of(const jobfile::PoolStep& step) {
+  return jobfile::pool_request_body(step.after, step.says_unlimited ? step.before : std::nullopt);
+}
+
 }  // namespace
 
 JobStore::JobStore(ApiClient client, Instant now) : client_(std::move(client)), now_(now) {
@@ -232,7 +236,7 @@ TimeZone JobStore::guess_server_zone() const {
 
 Result<std::string> JobStore::carry_out(const jobfile::PoolStep& step) const {
   return warning_of_write(client_.ask("PUT", "/v1/pools/" + net::encode_segment(step.name),
-                                      jobfile::pool_request_body(step.after, step.before)));
+                                      request_body_of(step)));
 }
 
 Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const {
@@ -272,7 +276,7 @@ Result<std::vector<std::string>> JobStore::try_out(const jobfile::DestinationSte
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::PoolStep& step) const {
   return warnings_of_dry_run(client_.ask("PUT",
                                          "/v1/dry-run/pools/" + net::encode_segment(step.name),
-                                         jobfile::pool_request_body(step.after, step.before)));
+                                         request_body_of(step)));
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::CalendarStep& step) const {
