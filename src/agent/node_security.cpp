@@ -104,8 +104,9 @@ Result<void> check_node_security(const config::Config& config, const Addresses& 
   for (const auto& [what, remedy] : exposures)
     text.append("\n  ").append(what).append(". ").append(remedy);
   return invalid(text +
-                 "\nFor a single machine, set bind-addr to 127.0.0.1 instead. If a firewall "
-                 "protects these ports, set allow-insecure-cluster");
+                 "\nFor a single machine, set bind-addr and advertise-addr to 127.0.0.1, and "
+                 "http-addr to 127.0.0.1:8080 instead. If a firewall protects these ports, set "
+                 "allow-insecure-cluster");
 }
 
 std::vector<std::string> node_security_warnings(const config::Config& config,

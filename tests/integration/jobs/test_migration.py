@@ -62,6 +62,13 @@ class Migration(ServerTest):
         for body in ({"success_count": -1}, {"executions": [{}]}, {"unknown": 1}, {"next": "soon"}):
             self.assertEqual(self.new.call("POST", "/v1/jobs/child/import", body).status, 400, body)
 
+    def test_a_second_import_does_not_stop_a_job_that_was_enabled_here(self):
+        self.old.set_job("moved", schedule="@yearly")
+        self.bring()
+        self.new.call("POST", "/v1/jobs/moved/toggle")
+        self.assertIn("job moved is enabled here", self.bring(status=1))
+        self.assertFalse(self.new.get("/v1/jobs/moved")["disabled"])
+
     def test_check_changes_nothing_and_a_job_that_would_fail_stays(self):
         self.old.set_job("daily", schedule="@daily", timezone="Asia/Tokyo", disabled=True)
         self.old.set_job("custom", executor="no-such-executor")

@@ -72,17 +72,25 @@ bool import_histories(ImportSource& source, const migrate::JobList& list,
 
 Result<Reply> copy_jobs(const Flags& flags, ImportSource& source, const migrate::JobList& list,
                         migrate::RestCluster& target) {
-  // A file or a data directory may be all that is left, so it is refused only if it would do harm.
-  const auto has_moved = [&](const model::Job& job) {
-    if (migrate::mark_of(job).stage == migrate::Stage::None) return false;
-    if (source.cluster) return true;
+  const auto runs_here = [&target](const model::Job& job) {
     const auto here = target.find_job(job.name);
     return here && *here && !(*here)->disabled;
+  };
+  // A file or a data directory may be all that is left, so it is refused only if it would do harm.
+  const auto has_moved = [&](const model::Job& job) {
+    return migrate::mark_of(job).stage != migrate::Stage::None &&
+           (source.cluster || runs_here(job));
   };
   if (std::ranges::any_of(list.jobs, has_moved)) {
     return fail(ErrorCode::Conflict,
                 "jobs of this source have been cut over, and importing them would stop them here; "
                 "use --cutover or --rollback");
+  }
+  for (const model::Job& job : list.jobs) {
+    if (!source.cluster || flags.is_on(kDisabled.name) || !runs_here(job)) continue;
+    return fail(ErrorCode::Conflict, "job " + job.name +
+                                         " is enabled here, and importing it would stop it; use "
+                                         "--cutover, or --disabled if it should stop");
   }
   JobUpload::Edits edits{
       .drop_history = true,
