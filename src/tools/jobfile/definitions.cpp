@@ -222,9 +222,9 @@ void DefinitionReader::add_pool(const Source& source, const std::string& name,
     return add_error(where, checked.error().message);
   if (find_field(&limits, "pause") != nullptr)
     add_warnings(where, {"pause is ignored; use `dkron pool pause`"});
-  result_.pools.push_back({source, std::move(*pool),
-                           std::ranges::contains(limits.children, state::kUnlimited,
-                                                 &codec::Node::text)});
+  result_.pools.push_back(
+      {source, std::move(*pool),
+       std::ranges::contains(limits.children, state::kUnlimited, &codec::Node::text)});
 }
 
 void DefinitionReader::add_destination(const Source& source, const std::string& name,

@@ -235,8 +235,8 @@ TimeZone JobStore::guess_server_zone() const {
 }
 
 Result<std::string> JobStore::carry_out(const jobfile::PoolStep& step) const {
-  return warning_of_write(client_.ask("PUT", "/v1/pools/" + net::encode_segment(step.name),
-                                      request_body_of(step)));
+  return warning_of_write(
+      client_.ask("PUT", "/v1/pools/" + net::encode_segment(step.name), request_body_of(step)));
 }
 
 Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const {
@@ -274,9 +274,8 @@ Result<std::vector<std::string>> JobStore::try_out(const jobfile::DestinationSte
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::PoolStep& step) const {
-  return warnings_of_dry_run(client_.ask("PUT",
-                                         "/v1/dry-run/pools/" + net::encode_segment(step.name),
-                                         request_body_of(step)));
+  return warnings_of_dry_run(client_.ask(
+      "PUT", "/v1/dry-run/pools/" + net::encode_segment(step.name), request_body_of(step)));
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::CalendarStep& step) const {
