@@ -18,13 +18,14 @@ class Entries(unittest.TestCase):
                               "changelog: second\n  setting | log-level=a=b\n")
         self.assertEqual(breaks, [Break(4, "first", "jobs", "Jobs.test_a", "a | b"), Break(5, "first", "runs"),
                                   Break(7, "second", "setting", "log-level=a=b")])
-        self.assertEqual(settings_of(breaks), {"log-level": "a=b"})
+        self.assertEqual(settings_of(breaks), {"log-level": ("a=b", [])})
 
     def test_invalid_lines_are_refused(self):
         for text, error in (("\njobs", "must follow"), ("changelog:\njobs", "must follow"),
                             ("changelog: a\njobs |  | text", "empty field"),
                             ("changelog: a\njobs | Jobs.test_a | ", "empty field"),
                             ("changelog: a\ninterface", "PATTERN"), ("changelog: a\nsetting | --flag", "NAME=VALUE"),
+                            ("changelog: a\nfield | nodes=all", "NAME=JSON"),
                             ("\nchangelog: a", "no entries"), ("\nchangelog: a\nchangelog: b\njobs", "no entries")):
             with self.subTest(text), self.assertRaisesRegex(ValueError, f"line 2 .*{error}"):
                 parse_breaks(text)

@@ -4,7 +4,7 @@ import dataclasses
 from collections.abc import Iterator
 
 from failures import Failure, find_failures
-from intended_breaks import INTERFACE, LIST, SEPARATOR, SETTING, Break
+from intended_breaks import FIELD, INTERFACE, LIST, SEPARATOR, SETTING, Break
 
 
 @dataclasses.dataclass(frozen=True)
@@ -23,8 +23,9 @@ class Judgment:
 def check_tests_exist(breaks: list[Break], tests: set[str]) -> None:
     """`tests` are all tests of the release, whether selected or not."""
     for one in breaks:
-        if one.subject not in {*tests, INTERFACE, SETTING}:
-            raise ValueError(f"{LIST.name}: line {one.line} names {one.subject}, which is not a test of the release")
+        for name in one.text.split() if one.subject == SETTING else {one.subject} - {INTERFACE, FIELD}:
+            if name not in tests:
+                raise ValueError(f"{LIST.name}: line {one.line} names {name}, which is not a test of the release")
 
 
 def accepts(one: Break, failure: Failure) -> bool:

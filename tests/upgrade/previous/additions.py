@@ -8,6 +8,7 @@ import ast
 import pathlib
 import re
 import runpy
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -55,11 +56,13 @@ def only_released_pages(list_pages: ListPages, interface: str) -> ListPages:
     return list_released
 
 
-def with_settings(launch: Callable[[Any], Any], settings: dict[str, str]) -> Callable[[Any], Any]:
-    """Gives each node these settings as variables. A test's own flags and variables override them."""
-    variables = {"DKRON_" + re.sub(r"[.-]", "_", name).upper(): value for name, value in settings.items()}
-
+def with_settings(launch: Callable[[Any], Any], settings: dict[str, tuple[str, list[str]]]) -> Callable[[Any], Any]:
+    """Gives each node these settings as variables. A test's own flags, variables and files override them."""
     def launch_with_settings(node: Any) -> Any:
+        test = pathlib.Path(sys.argv[0]).stem.removeprefix("test_")
+        in_files = keys_in_config_files(node.command())
+        variables = {"DKRON_" + re.sub(r"[.-]", "_", name).upper(): value for name, (value, tests) in settings.items()
+                     if name not in in_files and (not tests or test in tests)}
         own, node.environment = node.environment, {**variables, **node.environment}
         try:
             return launch(node)
@@ -67,3 +70,14 @@ def with_settings(launch: Callable[[Any], Any], settings: dict[str, str]) -> Cal
             node.environment = own
 
     return launch_with_settings
+
+
+def keys_in_config_files(command: list[Any]) -> set[str]:
+    files = map(pathlib.Path, re.findall(r"\0--config[=\0]([^\0]+)", "\0".join(map(str, command))))
+    return {key for file in files if file.is_file()
+            for key in re.findall(r"^([\w.-]+):", file.read_text(errors="replace"), re.MULTILINE)}
+
+
+def with_fields(set_job: Callable[..., Any], fields: dict[str, Any]) -> Callable[..., Any]:
+    """Gives each job these fields, unless the test sets its own."""
+    return lambda *arguments, **own: set_job(*arguments, **{**fields, **own})

@@ -1,24 +1,26 @@
 """Reads intended-breaks.txt: where this build differs from the previous release on purpose."""
 
 import dataclasses
+import json
 import pathlib
 import re
+from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 LIST = HERE / "intended-breaks.txt"
 CHANGELOG = HERE.parents[2] / "CHANGELOG.md"
 HEADING, SEPARATOR = "changelog:", " | "
 # The subjects that are not a test of the release.
-INTERFACE, SETTING = "interface", "setting"
+INTERFACE, SETTING, FIELD = "interface", "setting", "field"
 
 
 @dataclasses.dataclass(frozen=True)
 class Break:
     line: int
     changelog: str  # A part of its line in the changelog.
-    subject: str  # INTERFACE, SETTING or the name of a released test.
+    subject: str  # INTERFACE, SETTING, FIELD or the name of a released test.
     item: str = ""  # A pattern of facts, NAME=VALUE, or a case or class. Empty for a whole test.
-    text: str = ""  # What the failure of the case contains. Empty for any failure.
+    text: str = ""  # What the failure of the case contains, or the tests that get the setting. Empty for any.
 
     def __str__(self) -> str:
         return SEPARATOR.join(filter(None, (self.subject, self.item, self.text)))
@@ -53,9 +55,19 @@ def parse_entry(number: int, changelog: str, line: str) -> Break:
         raise ValueError(f"line {number} has an empty field")
     if fields[0] == INTERFACE and len(fields) != 2:
         raise ValueError(f"line {number} must have the form {INTERFACE} | PATTERN")
-    if fields[0] == SETTING and not (len(fields) == 2 and re.match(r"[a-z][a-z0-9.-]*=", fields[1])):
+    if fields[0] == SETTING and not (len(fields) > 1 and re.match(r"[a-z][a-z0-9.-]*=", fields[1])):
         raise ValueError(f"line {number} must have the form {SETTING} | NAME=VALUE")
+    if fields[0] == FIELD and not (len(fields) == 2 and is_json(fields[1].partition("=")[2])):
+        raise ValueError(f"line {number} must have the form {FIELD} | NAME=JSON")
     return Break(number, changelog, *fields)
+
+
+def is_json(text: str) -> bool:
+    try:
+        json.loads(text)
+    except ValueError:
+        return False
+    return True
 
 
 def read_breaks() -> list[Break]:
@@ -65,8 +77,15 @@ def read_breaks() -> list[Break]:
         raise ValueError(f"{LIST.name}: {error}") from None
 
 
-def settings_of(breaks: list[Break]) -> dict[str, str]:
-    return {name: value for name, _, value in (one.item.partition("=") for one in breaks if one.subject == SETTING)}
+def settings_of(breaks: list[Break]) -> dict[str, tuple[str, list[str]]]:
+    """The value of each setting, and the tests that get it. All tests do if none is named."""
+    return {one.item.partition("=")[0]: (one.item.partition("=")[2], one.text.split())
+            for one in breaks if one.subject == SETTING}
+
+
+def fields_of(breaks: list[Break]) -> dict[str, Any]:
+    return {name: json.loads(value)
+            for name, _, value in (one.item.partition("=") for one in breaks if one.subject == FIELD)}
 
 
 def find_unannounced(breaks: list[Break], changelog: str, previous_release: str) -> list[Break]:

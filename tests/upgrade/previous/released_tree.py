@@ -10,6 +10,8 @@ import re
 import shutil
 import subprocess
 
+from intended_breaks import Break, fields_of, settings_of
+
 # The program prints or recognizes exactly these files.
 FILES_OF_THE_BUILD = ("docs/reference/job-file.schema.json", "packaging/dkron.yml")
 HEADING = re.compile(r"^#+ .*$", re.MULTILINE)
@@ -35,7 +37,7 @@ def extract(root: pathlib.Path, commit: str, tree: pathlib.Path) -> None:
     subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
 
 
-def adapt(root: pathlib.Path, version: str, tree: pathlib.Path, settings: dict[str, str]) -> None:
+def adapt(root: pathlib.Path, version: str, tree: pathlib.Path, breaks: list[Break]) -> None:
     for name in FILES_OF_THE_BUILD:
         shutil.copyfile(root / name, tree / name)
     add_new_headings(root / "docs", tree / "docs")
@@ -43,7 +45,8 @@ def adapt(root: pathlib.Path, version: str, tree: pathlib.Path, settings: dict[s
     table, interface = root / SUPPORT / "access_table.py", root / "tests/upgrade/fixtures" / version / "interface.txt"
     for module, statement in (
             ("access_table.py", f"REST = additions.with_new_routes(REST, {str(table)!r})"),
-            ("harness.py", f"Server.launch = additions.with_settings(Server.launch, {settings!r})"),
+            ("harness.py", f"Server.launch = additions.with_settings(Server.launch, {settings_of(breaks)!r})"),
+            ("cluster.py", f"Node.set_job = additions.with_fields(Node.set_job, {fields_of(breaks)!r})"),
             ("help_pages.py", f"help_pages = additions.only_released_pages(help_pages, {str(interface)!r})")):
         append(tree / SUPPORT / module, ["import additions", statement])
     statement = f"EVERY_FIELD = additions.with_new_fields(EVERY_FIELD, {str(root / TEST_OF_EVERY_FIELD)!r})"

@@ -7,7 +7,7 @@ import sys
 
 import released_tree
 from accepted import Judgment, Outcome, check_tests_exist, judge
-from intended_breaks import read_breaks, settings_of
+from intended_breaks import read_breaks
 from released_runner import ReleasedRunner
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -41,7 +41,7 @@ def run(names: list[str]) -> bool:
     print(f"== The integration tests of {version}", flush=True)
     tree = ROOT / f"build/released-{commit}/tests"
     released_tree.extract(ROOT, commit, tree)
-    released_tree.adapt(ROOT, version, tree, settings_of(breaks))
+    released_tree.adapt(ROOT, version, tree, breaks)
     build = released_tree.configure(tree)
     released_tree.install_programs(build, program, peer)
 

@@ -21,9 +21,23 @@ LINE = "jobs | Jobs.test_a | 'old' != 'new'"
 # What the settings need of support/harness.py.
 HARNESS = """class Server:
     environment = {"DKRON_LOG_LEVEL": "debug"}
+    arguments = []
+    def command(self):
+        return ["dkron", *self.arguments]
     def launch(self):
         return self.environment
 """
+# What the fields need of support/cluster.py.
+CLUSTER = """class Node:
+    def set_job(self, name, **members):
+        return members
+"""
+GIVEN = """setting | log-level=info
+setting | acl.enabled=false
+setting | ui=true | other
+setting | job-dir=/jobs | previous other
+field | retries=1
+field | tags={"a": "b"}"""
 
 
 def breaks(lines):
@@ -125,7 +139,8 @@ class Failures(TemporaryTest):
 
 class Names(unittest.TestCase):
     def test_an_entry_must_name_a_released_test(self):
-        check_tests_exist(breaks("jobs\ninterface | flag *\nsetting | ui=true"), TESTS)
+        check_tests_exist(breaks("jobs\ninterface | flag *\nsetting | ui=true | runs\nfield | retries=1"), TESTS)
+        self.assertRaisesRegex(ValueError, "names gone", check_tests_exist, breaks("setting | ui=true | gone"), TESTS)
         self.assertRaisesRegex(ValueError, "line 2 .*not a test", check_tests_exist, breaks("gone"), TESTS)
 
     def test_selection(self):
@@ -219,6 +234,7 @@ class Tree(TemporaryTest):
         self.write("root/docs/guide.md", "# Guide\nreleased\n")
         self.write(f"root/{released_tree.SUPPORT}/access_table.py", "")
         self.write(f"root/{released_tree.SUPPORT}/harness.py", HARNESS)
+        self.write(f"root/{released_tree.SUPPORT}/cluster.py", CLUSTER)
         self.write(f"root/{released_tree.TEST_OF_EVERY_FIELD}", "")
         self.commit(root)
         for name in (*kept, *released_tree.FILES_OF_THE_BUILD):
@@ -228,13 +244,18 @@ class Tree(TemporaryTest):
 
         for _ in range(2):
             released_tree.extract(root, "HEAD", tree)
-            released_tree.adapt(root, "1.3.0", tree, {"log-level": "info", "acl.enabled": "false"})
+            released_tree.adapt(root, "1.3.0", tree, breaks(GIVEN))
 
         self.assertEqual({(tree / name).read_text() for name in kept}, {"released"})
         self.assertEqual({(tree / name).read_text() for name in released_tree.FILES_OF_THE_BUILD}, {"current"})
         self.assertEqual((tree / "docs/guide.md").read_text(), "# Guide\nreleased\n\n## More\n")
         self.assertEqual((tree / "docs/new/page.md").read_text(), "\n# Page\n")
+        node = runpy.run_path(tree / released_tree.SUPPORT / "cluster.py")["Node"]()
+        self.assertEqual(node.set_job("a", retries=2), {"retries": 2, "tags": {"a": "b"}})
         node = runpy.run_path(tree / released_tree.SUPPORT / "harness.py")["Server"]()
+        self.assertEqual(node.launch(), {"DKRON_LOG_LEVEL": "debug", "DKRON_ACL_ENABLED": "false",
+                                         "DKRON_JOB_DIR": "/jobs"})
+        node.arguments = ["--config", self.write("dkron.yml", "job-dir: /own\n# acl.enabled: true\n")]
         self.assertEqual(node.launch(), {"DKRON_LOG_LEVEL": "debug", "DKRON_ACL_ENABLED": "false"})
         self.assertEqual(node.environment, {"DKRON_LOG_LEVEL": "debug"})
         self.assertRaisesRegex(ValueError, "Use a full clone", released_tree.extract, root, "0000000", tree)
