@@ -34,7 +34,7 @@ Addresses resolve_or_assume_addresses(const config::Config& config) {
 
 }  // namespace
 
-Result<std::vector<config::SettingChange>> find_setting_changes(const config::Sources& sources) {
+Result<NodeChanges> find_setting_changes(const config::Sources& sources) {
   DK_ASSIGN(config::Loaded loaded, load_with_credentials(sources, load_node_settings));
   config::Config& config = loaded.config;
   config.data_dir = sources.working_directory / config.data_dir;
@@ -48,7 +48,7 @@ Result<std::vector<config::SettingChange>> find_setting_changes(const config::So
     changes.push_back({"encrypt", "unencrypted gossip bypasses client-cert-auth",
                        "Set encrypt on every node, or set allow-insecure-cluster", true});
   }
-  return changes;
+  return NodeChanges{config.node_name, config.allowed_executors, std::move(changes)};
 }
 
 }  // namespace dkron::agent

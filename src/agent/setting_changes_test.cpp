@@ -17,7 +17,7 @@ TEST(SettingChanges, the_data_decides_whether_a_plain_node_would_start) {
   sources.working_directory = directory->path();
   const auto refusal = [&sources] {
     const auto checked = find_setting_changes(sources);
-    for (const config::SettingChange& change : checked.value()) {
+    for (const config::SettingChange& change : checked.value().settings) {
       if (change.prevents_start) return change.change;
     }
     return std::string();

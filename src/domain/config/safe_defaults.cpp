@@ -193,7 +193,7 @@ std::vector<SettingChange> find_refusals(const Config& config, const Surrounding
     refusals.push_back({"executors-allow",
                         "a shell job on this server could read the cluster's keys",
                         "Set executors-allow to http, and run other jobs on agents. To keep "
-                        "running them here, list their executors too, or use \"all\"",
+                        "running them here, list their executors too, as in [http, shell]",
                         true});
   }
   return refusals;

@@ -134,7 +134,8 @@ class Jobs(ServerTest):
         child = s.get("/v1/jobs/child")
         self.assertEqual((child["executor_config"], child["tags"], child["max_run_time"]),
                          ({"command": "true", "shell": "true"}, {"v": "1.10"}, "24h0m0s"))
-        result = run_dkron("job", "apply", "-", "--api-addr", s.address, stdin="- {name: child, parent_job: 100, retires: 1}")
+        result = run_dkron("job", "apply", "-", "--api-addr", s.address,
+                           stdin="- {name: child, parent_job: 100, retires: 1}")
         self.assertEqual(result.returncode, 1)
         self.assertIn('job child: unknown field "retires"', result.stderr)
         self.assertIn("none.json contains no jobs",

@@ -93,7 +93,8 @@ class JobCommands(ServerTest):
         self.assertEqual(self.node.get("/v1/pools"), [])
         self.assertIn("2 created", self.dkron("job", "apply", "--set=s", "-", stdin=job + pool))
         for arguments, wanted in ((["--pools"], pool), (["a", "--pools"], pool), (["a"], ""), ([], "")):
-            self.assertEqual(self.dkron("job", "export", *arguments), wanted + job.replace("executor:", "nodes: 1\nexecutor:"))
+            self.assertEqual(self.dkron("job", "export", *arguments),
+                             wanted + job.replace("executor:", "nodes: 1\nexecutor:"))
         self.dkron("pool", "pause", "db")
         self.assertIn("2 unchanged", self.dkron("job", "diff", "-", stdin=job + pool))
         changed = "kind: pool\nname: db\nmax_running: 3\n"

@@ -50,8 +50,10 @@ class Doors(ClusterTest):
             self.assertIn("runs on one node", saved.headers["X-Dkron-Notice"])
             entries = b"".join(field(18, field(1, k.encode()) + field(2, v.encode())) for k, v in config.items())
             message = field(1, f"{kind}-grpc".encode()) + field(3, NIGHTLY.encode()) + field(17, executor.encode())
-            self.assertEqual(golden_grpc.call(server.rpc, "/types.v1.Dkron/SetJob", field(1, message + entries))[0], "OK")
-            yaml = f"name: {kind}-file\nschedule: {NIGHTLY}\nexecutor: {executor}\nexecutor_config: {json.dumps(config)}"
+            status = golden_grpc.call(server.rpc, "/types.v1.Dkron/SetJob", field(1, message + entries))[0]
+            self.assertEqual(status, "OK")
+            yaml = f"name: {kind}-file\nschedule: {NIGHTLY}\nexecutor: {executor}\n"
+            yaml += f"executor_config: {json.dumps(config)}"
             self.assertIn("runs on one node", dkron(self, server, "job", "apply", "-", stdin=yaml))
             dkron(self, server, "job", "diff", "-", stdin=yaml)
             dkron(self, server, "job", "create", f"{kind}-create", "--schedule", NIGHTLY, *flags)
@@ -209,6 +211,10 @@ class RisingVersion(ServerTest):
         dkron(self, node, "job", "create", "created", "--schedule=@manually", "--url", url)
         self.assertEqual([results(node, name) for name in ("web", "piped", "created")], [[True], [True], [False]])
         self.assertIn("a status outside 2xx fails the run", dkron(self, node, "upgrade", "check"))
+        settings = node.directory / "next.yml"
+        settings.write_text(f"node-name: {node.name}\nallow-insecure-cluster: true\nexecutors-allow: [http]\n")
+        self.assertRegex(dkron(self, node, "upgrade", "check", str(settings), status=1),
+                         "job piped\n.*no other node can run it")
         snapshot = str(node.directory / "old.snap")
         dkron(self, node, "snapshot", "save", snapshot)
 

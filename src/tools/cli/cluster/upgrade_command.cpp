@@ -5,9 +5,14 @@
 #include <map>
 #include <tuple>
 
+#include "agent/addresses.h"
 #include "agent/setting_changes.h"
+#include "coordination/cluster/peer_table.h"
 #include "core/state/features.h"
+#include "domain/config/safe_defaults.h"
+#include "domain/model/jobs/job_defaults.h"
 #include "domain/model/jobs/job_json.h"
+#include "extensions/executor/config_text.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
@@ -41,6 +46,7 @@ constexpr std::pair<const char*, const char*> kClientChanges[] = {
     {"POST /v1/restore has an error status if a job was not stored", "handle 422 and 503"},
     {"a prune is refused for a job that owes work, and only --set puts a new job into a set",
      "dismiss what you give up"},
+    {"a destination with a placeholder such as ${KEY} is refused", "fill it in"},
     {"a token needs a policy", "add --policy default"},
     {"0 slots no longer remove the limit of a pool", "write unlimited"},
     {"a script of a step always gets DKRON_SCHEDULED_AT", "do not rely on an empty value"},
@@ -91,7 +97,84 @@ Result<void> add_access_changes(const ApiClient& client, std::span<const model::
   return {};
 }
 
-Result<void> add_stored_changes(const ApiClient& client, UpgradeReport* report) {
+// The members that can run a job now, and after they have restarted with the checked files.
+struct UpgradeMember {
+  std::string name;
+  std::string address;
+  json::object tags;
+  std::optional<std::vector<std::string>> next_executors;
+
+  bool runs_now(const model::Job& job) const {
+    const std::string allowed = text_of(tags, cluster::kExecutorsTag);
+    return (allowed.empty() || ("," + allowed + ",").contains("," + job.executor + ",")) &&
+           std::ranges::all_of(job.tags.value_or(model::StringMap()), [this](const auto& tag) {
+             const auto filter = model::parse_tag_filter(tag.second);
+             return filter && filter->value == text_of(tags, tag.first);
+           });
+  }
+  bool will_refuse(const model::Job& job) const {
+    return next_executors && !std::ranges::contains(*next_executors, job.executor);
+  }
+};
+
+Result<std::vector<UpgradeMember>> list_upgrade_members(const ApiClient& client) {
+  DK_ASSIGN(const auto listed, list_for_upgrade(client, "/v1/members"));
+  std::vector<UpgradeMember> members;
+  for (const json::value& value : listed) {
+    const json::object& one = value.get_object();
+    const json::value* tags = one.if_contains("Tags");
+    if (text_of(one, "statusText") != "alive" || tags == nullptr || !tags->is_object()) continue;
+    members.push_back({text_of(one, "Name"), text_of(one, "Addr"), tags->get_object(), {}});
+  }
+  return members;
+}
+
+// What the settings of the nodes mean for a job.
+std::vector<DefaultChange> find_changes_by_nodes(const model::Job& job,
+                                                 std::span<const UpgradeMember> members) {
+  std::vector<DefaultChange> changes;
+  std::vector<std::string> refusing;
+  bool has_other_node = false;
+  for (const UpgradeMember& member : members) {
+    if (!member.runs_now(job)) continue;
+    if (member.will_refuse(job)) refusing.push_back(member.name);
+    has_other_node |= !member.will_refuse(job);
+  }
+  if (!refusing.empty()) {
+    changes.push_back({has_other_node ? Effect::Changes : Effect::Fails,
+                       fmt::format("it no longer runs on {}{}", joined(refusing),
+                                   has_other_node ? "" : ", and no other node can run it"),
+                       "add " + job.executor + " to executors-allow there, or add an agent"});
+  }
+  if (job.executor != "shell" || !job.executor_config) return changes;
+  static const auto kWithheld = config::own_variables(config::Config());
+  for (const std::string& pattern : kWithheld) {
+    const std::string name = pattern.substr(0, pattern.find('*'));
+    if (!executor::find_value(*job.executor_config, "command").contains(name)) continue;
+    changes.push_back({Effect::MayChange, "it no longer inherits " + pattern + " from its node",
+                       "name it in shell-env-pass, or give the job a secret"});
+  }
+  return changes;
+}
+
+// Without its file, a node is still known to be open if the API answers a stranger.
+void add_open_nodes(const ApiClient& client, std::span<const UpgradeMember> members,
+                    UpgradeReport* report) {
+  if (client.base_url().contains('@')) return;
+  const ApiClient stranger(client.base_url(), {client.trusted_file(), "", ""});
+  if (!stranger.call("GET", "/v1/jobs?_start=0&_end=1")) return;
+  for (const UpgradeMember& member : members) {
+    if (agent::is_loopback_host(member.address) || !member.tags.contains("dkron_cv")) continue;
+    (*report)[{{Effect::Fails, "it is on the network without authentication, so it will not start",
+                "secure the cluster, or set allow-insecure-cluster; then check again with a file "
+                "that has the node's settings"},
+               "node"}]
+        .push_back(member.name);
+  }
+}
+
+Result<void> add_stored_changes(const ApiClient& client, std::span<const UpgradeMember> members,
+                                UpgradeReport* report) {
   const Instant now = system_clock().wall();
   const TimeZone zone = JobStore(client, now).guess_server_zone();
   DK_ASSIGN(const auto listed, list_for_upgrade(client, "/v1/jobs?_start=0"));
@@ -102,7 +185,8 @@ Result<void> add_stored_changes(const ApiClient& client, UpgradeReport* report) 
     job.disabled_reason = text_of(value.get_object(), "disabled_reason");
     std::vector<DefaultChange> changes = migrate::find_default_changes(job, zone, now);
     changes.append_range(migrate::find_drop_changes(job, executors_for_checks()));
-    if (value.get_object().contains("ignored_http_status")) {
+    changes.append_range(find_changes_by_nodes(job, members));
+    if (value.get_object().contains("ignored_http_status") && model::accepts_any_http_status(job)) {
       changes.push_back({Effect::Fails,
                          "its last run got a status of 400 or above, which will fail",
                          "repair the endpoint, or add that status to expectCode"});
@@ -113,7 +197,8 @@ Result<void> add_stored_changes(const ApiClient& client, UpgradeReport* report) 
   return add_access_changes(client, jobs, report);
 }
 
-void add_node_changes(const std::string& file, UpgradeReport* report) {
+void add_node_changes(const std::string& file, std::span<UpgradeMember> members,
+                      UpgradeReport* report) {
   config::Sources sources;
   sources.flags.given["config"] = {file};
   std::error_code ignored;
@@ -123,7 +208,10 @@ void add_node_changes(const std::string& file, UpgradeReport* report) {
     return (*report)[{{Effect::Fails, changes.error().message, "correct the file"}, "node"}]
         .push_back(file);
   }
-  for (const config::SettingChange& one : *changes) {
+  for (UpgradeMember& member : members) {
+    if (member.name == changes->node_name) member.next_executors = changes->allowed_executors;
+  }
+  for (const config::SettingChange& one : changes->settings) {
     (*report)[{{one.prevents_start ? Effect::Fails : Effect::Changes,
                 one.setting + ": " + one.change, one.step},
                "node"}]
@@ -142,12 +230,14 @@ Result<UpgradeReport> make_upgrade_report(const Flags& flags) {
              "upgrade to 1.3.0 first, or stop all nodes and upgrade them together"},
             "cluster"}];
   }
+  DK_ASSIGN(auto members, list_upgrade_members(client));
+  for (const std::string& file : flags.positional) add_node_changes(file, members, &report);
   if (std::cmp_less(version, state::kSafeDefaultsVersion)) {
-    DK_TRY(add_stored_changes(client, &report));
+    if (flags.positional.empty()) add_open_nodes(client, members, &report);
+    DK_TRY(add_stored_changes(client, members, &report));
     for (const auto& [change, step] : kClientChanges)
       report[{{Effect::MayChange, change, step}, "clients"}];
   }
-  for (const std::string& file : flags.positional) add_node_changes(file, &report);
   report[{{Effect::MayChange,
            flags.positional.empty() ? "no configuration file was checked"
                                     : "flags, variables and the kind of service were not checked",
@@ -186,7 +276,9 @@ Result<Reply> check_upgrade(const Flags& flags) {
   }
   const bool fails = report.begin()->first.first.effect == Effect::Fails;
   text += fails ? "\nDo not upgrade yet: take the steps under \"Will fail\"."
-                : "\nNo node or job that was checked will fail.";
+          : flags.positional.empty()
+              ? "\nNo job will fail. The nodes were not checked; name their files."
+              : "\nNo node or job that was checked will fail.";
   return Reply{.data = std::move(entries), .text = std::move(text), .status = fails ? 1 : 0};
 }
 
