@@ -37,6 +37,13 @@ def with_new_fields(released: list[dict[str, Any]], current_test: str) -> list[d
     return [{**job, **new.get(job["name"], {})} for job in released]
 
 
+def with_new_members(released: list[Any], current_table: str) -> list[Any]:
+    """Adds today's lines for members that Dkron 4's responses lack, and that the released table does not know."""
+    current, known = runpy.run_path(current_table), {line.place for line in released}
+    return released + [line for line in current["TABLE"]
+                       if line.recorded == current["ABSENT"] and line.place not in known]
+
+
 def only_released_pages(list_pages: ListPages, interface: str) -> ListPages:
     """Leaves out the commands and flags that the release's interface.txt lacks, and the examples of those commands."""
     facts = pathlib.Path(interface).read_text().splitlines()

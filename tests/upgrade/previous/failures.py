@@ -90,7 +90,7 @@ def read_golden_requests(output: str) -> Reading:
     """The report of test_golden_rest.py. A case is a request and the place in its response."""
     if not re.search(r"^\d+ recorded exchanges in .* \d+ failed$", output, re.M):
         return None
-    found = re.findall(r"^(\S.*)\n(    recorded .*\n    ours .*)\n    in ", output, re.M)
+    found = re.findall(r"^(\S.*)\n(    recorded .*\n    ours (?s:.*?))\n    in ", output, re.M)
     idle = re.findall(r"^(listed as a difference, but nothing differs): (.*)", output, re.M)
     is_complete = len(found) == len(re.findall(r"^    recorded ", output, re.M))
     return [Failure(case, text) for case, text in found + idle], is_complete

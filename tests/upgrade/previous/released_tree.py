@@ -43,8 +43,10 @@ def adapt(root: pathlib.Path, version: str, tree: pathlib.Path, breaks: list[Bre
     add_new_headings(root / "docs", tree / "docs")
     shutil.copyfile(pathlib.Path(__file__).with_name("additions.py"), tree / SUPPORT / "additions.py")
     table, interface = root / SUPPORT / "access_table.py", root / "tests/upgrade/fixtures" / version / "interface.txt"
+    differences = root / SUPPORT / "golden_differences.py"
     for module, statement in (
             ("access_table.py", f"REST = additions.with_new_routes(REST, {str(table)!r})"),
+            ("golden_differences.py", f"TABLE = additions.with_new_members(TABLE, {str(differences)!r})"),
             ("harness.py", f"Server.launch = additions.with_settings(Server.launch, {settings_of(breaks)!r})"),
             ("cluster.py", f"Node.set_job = additions.with_fields(Node.set_job, {fields_of(breaks)!r})"),
             ("help_pages.py", f"help_pages = additions.only_released_pages(help_pages, {str(interface)!r})")):

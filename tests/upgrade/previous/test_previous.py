@@ -132,6 +132,11 @@ class Failures(TemporaryTest):
                                    "9 recorded exchanges in 3 s: 8 answered alike, 0 different on purpose, 1 failed\n")
         self.assertEqual((failure.case, failure.text), ("GET /v1/jobs/a: body", "    recorded old\n    ours     new"))
 
+    def test_a_golden_request_with_a_response_of_several_lines(self):
+        (failure,) = find_failures("wait: entry\n    recorded played\n    ours     timed out\n\nThe log\n    in a\n"
+                                   "9 recorded exchanges in 3 s: 8 answered alike, 0 different on purpose, 1 failed\n")
+        self.assertEqual((failure.case, failure.text.split()[-1]), ("wait: entry", "log"))
+
     def test_a_script_without_cases(self):
         (failure,) = find_failures("SEED=1\n" + traceback("lost"))
         self.assertEqual((failure.case, failure.text), ("main", traceback("lost")))
@@ -209,6 +214,12 @@ class Additions(TemporaryTest):
         current = self.write("test.py", 'OTHER = 1\nEVERY_FIELD = [{"name": "a", "old": 2, "moved": 2, "new": 2}]')
         self.assertEqual(additions.with_new_fields([{"name": "a", "old": 1}, {"name": "b", "moved": 1}], str(current)),
                          [{"name": "a", "old": 1, "new": 2}, {"name": "b", "moved": 1}])
+
+    def test_only_a_new_member_of_a_response_is_an_expected_difference(self):
+        current = self.write("table.py", 'from types import SimpleNamespace\nABSENT = "-"\nTABLE = [SimpleNamespace('
+                                         'place=p, recorded=r) for p, r in (("/a", "-"), ("/b", "-"), ("/c", "1"))]')
+        lines = additions.with_new_members([types.SimpleNamespace(place="/a")], str(current))
+        self.assertEqual([line.place for line in lines], ["/a", "/b"])
 
     def test_new_commands_and_flags_are_left_out_of_the_help(self):
         interface = self.write("interface.txt", "command dkron\ncommand dkron job\nflag dkron --help bool\n"
