@@ -11,6 +11,7 @@
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/job_rows.h"
+#include "core/state/features.h"
 #include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/calendars/dates.h"
@@ -312,7 +313,10 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
 }
 
 Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
-  DK_ASSIGN(const auto body, read_backfill_body(*exchange));
+  DK_ASSIGN(auto body, read_backfill_body(*exchange));
+  // A leader of the previous release would refuse the command for this field.
+  if (services.cluster.versions().committed < state::kSafeDefaultsVersion)
+    body.is_scope_open = false;
   if (body.request.from_step().empty() && !body.is_dry_run && !body.from_day && !body.to_day &&
       !has_parent(services.index, exchange->parameter(0)) &&
       !may_repeat_owed_steps(services, exchange->parameter(0), body.request)) {
