@@ -37,8 +37,8 @@ bool DefinitionOutlines::add(std::string_view row) {
         int size = 0;
         if (!input.ReadVarintSizeAsInt(&size) || !input.Skip(size)) return false;
         const std::string_view text(position() - size, position());
-        const std::string_view kind =
-            text.substr(0, model::is_one_time_schedule(text) ? text.find(' ') + 1 : 0);
+        const std::size_t kind_size = model::is_one_time_schedule(text) ? text.find(' ') + 1 : 0;
+        const std::string_view kind = text == "@manually" ? text : text.substr(0, kind_size);
         buffer_ += static_cast<char>(kind.size());
         buffer_ += kind;
         break;

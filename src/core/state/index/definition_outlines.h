@@ -21,7 +21,8 @@ class DefinitionOutlines {
  public:
   static Result<DefinitionOutlines> read(const store::Reader& reader);
 
-  // The definition has no name and no executor settings. Its schedule is "@at ", "@after " or "".
+  // The definition has no name and no executor settings. Its schedule is "@at ", "@after ",
+  // "@manually" or "".
   using Visit = std::function<void(const store::JobDefinition& definition, const Terms& terms)>;
   // Frees each outline after its visit.
   Result<void> consume(const Visit& visit);

@@ -3,10 +3,19 @@
 #include <algorithm>
 #include <new>
 
+#include "domain/model/jobs/job.h"
+
 namespace dkron::state {
 namespace {
 
-const JobDetails kNoDetails;
+// The details of a plain job that has never been due. They need no memory.
+JobDetails plain_details(const JobFlags& flags, std::int64_t next_seconds) {
+  constexpr auto kWindow = model::MissedRuns::kDefaultWindow / seconds(1);
+  JobDetails details;
+  const bool is_scheduled = next_seconds != Instant().unix_seconds();
+  if (is_scheduled && !flags.has_former_defaults) details.node_window_s = kWindow;
+  return details;
+}
 
 std::uint32_t clamped_seconds(Instant time) {
   return static_cast<std::uint32_t>(
@@ -48,7 +57,7 @@ void IndexedJob::read(JobSummary* summary) const {
   if (extra_) {
     details = extra_->details;
   } else {
-    details = {};
+    details = plain_details(flags_, next_seconds_);
   }
   summary->uid = uid_;
   summary->version = version_;
@@ -63,7 +72,8 @@ void IndexedJob::write(const JobSummary& summary) {
   schedule_revision_ = summary.schedule_revision;
   next_seconds_ = summary.next.unix_seconds();
   const JobDetails& details = summary;
-  if (!extra_ && summary.next.nanos() == 0 && details == kNoDetails) return;
+  if (!extra_ && summary.next.nanos() == 0 && details == plain_details(flags_, next_seconds_))
+    return;
   extra().details = details;
   extra().next_nanos = summary.next.nanos();
 }
@@ -81,7 +91,9 @@ void IndexedJob::assign_set_ids(std::span<const std::uint32_t> ids) {
 }
 
 IndexedJob::Extra& IndexedJob::extra() {
-  if (!extra_) extra_ = std::make_unique<Extra>();
+  if (extra_) return *extra_;
+  extra_ = std::make_unique<Extra>();
+  extra_->details = plain_details(flags_, next_seconds_);
   return *extra_;
 }
 

@@ -16,6 +16,7 @@ Result<void> load_index(const store::Reader& reader, JobIndex* index) {
   std::future<Result<DefinitionOutlines>> reading;
   store::JobState state;
   JobSummary summary;
+  summary.has_former_defaults = true;  // Until the definition is read, there is no node window.
   DK_TRY(parse_rows(reader, "s/", [&](std::string_view row) {
     if (!parse_into(row, &state)) return false;
     summary.uid = state.uid();
