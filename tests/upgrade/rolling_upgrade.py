@@ -5,17 +5,28 @@ import shutil
 import unittest
 
 import cases
-from changed_defaults import ChangedDefaults  # noqa: F401 (its cases run with those of this file)
+from changed_defaults import ChangedAccess, ChangedDefaults  # noqa: F401 (their cases run with those of this file)
+from changed_settings import ChangedSettings  # noqa: F401 (its cases run with those of this file)
 from cluster import ClusterTest
 from harness import eventually
 from hooks import Hook, wait_queue
 from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, LongRun, MixedCluster, Writer, manual_job
 from mixed_writes import MixedWrites  # noqa: F401 (its cases run with those of this file)
+from network import enter_new_network, ip, own_namespace
 from releases import CLUSTER_VERSIONS
 from secured import checked_dkron
 from ticking import Ticking
 from versions import highest_cluster_version
 
+
+def enter_own_network():
+    """The nodes of ChangedSettings use their default addresses."""
+    enter_new_network()
+    ip("link", "set", "lo", "up")
+
+
+own_namespace()
+enter_own_network()
 RELEASED_VERSION, CURRENT_VERSION = CLUSTER_VERSIONS[RELEASE], highest_cluster_version()
 HOLD = f"--max-cluster-version={RELEASED_VERSION}"
 # Runs of an every-second job that take longer than the leader needs to raise the cluster version.
@@ -303,4 +314,4 @@ class MixedRecovery(ClusterTest):
 
 
 if __name__ == "__main__":
-    cases.main()
+    cases.main(prepare=enter_own_network)
