@@ -112,6 +112,11 @@ class ChangedSettings(ServerTest):
             with self.subTest(settings):
                 self.assert_refused(self.released(settings), setting)
 
+    def test_an_open_node_is_found_without_its_file(self):
+        checked = run_dkron("upgrade", "check", "--api-addr", self.released({}).address)
+        self.assertEqual(checked.returncode, 1, checked.stdout + checked.stderr)
+        self.assertIn("on the network without authentication", checked.stdout)
+
     def test_a_server_that_no_longer_asks_for_its_tokens_is_listed(self):
         server = self.released({**CLOSED, "acl-enabled": True})
         self.assertEqual(server.call("POST", "/v1/acl/bootstrap").status, 200)
