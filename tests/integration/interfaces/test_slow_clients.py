@@ -64,9 +64,9 @@ class SlowClients(ServerTest):
         quiet = percentile(lags_s(s, since), SHARE)
         before = s.resident_mb()
         with contextlib.ExitStack() as stack:
-            idle = self.connect(stack, IDLE, b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
-            slow = self.connect(stack, SLOW, b"GET /v1/jobs HTTP/1.1\r\nHost: x\r\n\r\n")
-            self.connect(stack, HALF, b"POST /v1/jobs HTTP/1.1\r\nHost: x\r\nContent-Le")
+            idle = self.connect(stack, IDLE, b"GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            slow = self.connect(stack, SLOW, b"GET /v1/jobs HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            self.connect(stack, HALF, b"POST /v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Le")
             for client in idle:
                 self.assertTrue(client.recv(4096).startswith(b"HTTP/1.1 200"))
             large = self.connect(stack, LARGE, b"GET / HTTP/1.1\r\nX: " + b"x" * 70_000)
@@ -81,7 +81,7 @@ class SlowClients(ServerTest):
             grown, queued = s.resident_mb() - before, queued_mb(s)
             lags = lags_s(s, since)
             for client in idle:
-                client.sendall(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
+                client.sendall(b"GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n")
                 self.assertTrue(client.recv(4096).startswith(b"HTTP/1.1 200"))
         late = percentile(lags, SHARE)
         print(f"{len(lags)} starts, {SHARE} % within {late * 1000:.0f} ms ({quiet * 1000:.0f} ms before); {grown:.0f} MB more,",
