@@ -96,7 +96,7 @@ Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
   });
 }
 
-// A prune must not delete a copy of a job of its set. Only a job that was read has an `id`.
+// A prune must not delete a copy of a job of its set. Only a job that was read has results.
 bool is_copy_from_set(const Services& services, const Exchange& exchange, const model::Job& job) {
   state::JobRef stored;
   if (!job.metadata || !job.metadata->contains(model::kSetKey) ||
@@ -104,7 +104,7 @@ bool is_copy_from_set(const Services& services, const Exchange& exchange, const 
     return false;
   boost::system::error_code error;
   const boost::json::value sent = boost::json::parse(exchange.request().body, error);
-  return sent.is_object() && sent.get_object().contains("id");
+  return sent.is_object() && sent.get_object().contains("last_error");
 }
 
 }  // namespace
