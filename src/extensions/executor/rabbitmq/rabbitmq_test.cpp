@@ -81,6 +81,13 @@ TEST_F(RabbitTest, a_refusal_is_told_from_an_unknown_outcome) {
   EXPECT_TRUE(run(after_message(frame(60, 80, tag))).success);
 }
 
+TEST_F(RabbitTest, a_message_is_persistent_by_default) {
+  Steps steps = after_message("");
+  // The delivery mode follows the last header.
+  steps.back() = {text("c", 4) + number(2, 1), frame(60, 80, number(1, 8) + number(0, 1))};
+  EXPECT_TRUE(run(steps).success);
+}
+
 TEST_F(RabbitTest, a_silent_server_times_out) {
   EXPECT_TRUE(run(after_message(""), {{"timeout", "200ms"}}, ScriptedPeer::End::Wait).timed_out);
 }
