@@ -22,7 +22,7 @@ test('a job joins a new pool, and its run waits until the limit is raised', asyn
   await server.set('vacuum', 'sleep 600', { pool: 'database', priority: 1000 });
   await server.call('POST', '/v1/jobs/vacuum/run');
 
-  await server.set('report', 'true', { schedule: '0 0 6 29 2 *', tags: { role: 'dkron:1' } });
+  await server.set('report', 'true', { schedule: '0 0 6 29 2 *' });
   await go('/jobs/report/show/settings');
   await openGroups(page, 'Calendars and dates', 'Nodes', 'Concurrency and pool', 'Limits');
   await click('Another schedule');

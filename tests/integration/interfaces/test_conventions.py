@@ -101,6 +101,7 @@ class Conventions(unittest.TestCase):
             place = page.arguments.index(word)
             values[place:place + 1] = [value]
         elif word:
+            flags = [flag for flag in flags if (flag, word) != ("--job-only", "--from-step")]
             flags = [flag for flag in flags if not flag.startswith(f"{word}=")] + [f"{word}={value}"]
         return [*page.words, *values, *flags]
 
