@@ -39,7 +39,7 @@ class RouterTest : public testing::Test {
   net::Loop loop_;
   auth::Authenticator authenticator_{system_clock(), {}};
   auth::AuditLog audit_{loop_, system_clock(), {}};
-  Guard guard_{loop_, {authenticator_, audit_}};
+  Guard guard_{loop_, {authenticator_, audit_, {.allowed_origins = {"*"}}}};
   Router router_;
 };
 
@@ -155,7 +155,7 @@ TEST_F(RouterTest, a_tree_gets_the_rest_of_the_path) {
   EXPECT_EQ(ask(Method::Get, "/ui/a/b%20c/").body, "file a/b c/");
 }
 
-TEST_F(RouterTest, other_origins_may_read) {
+TEST_F(RouterTest, allowed_origins_may_read) {
   const auto allowed = [&](const std::string& path, const std::string& origin) {
     return header(ask(Method::Get, path, {{"Origin", origin}}), "Access-Control-Allow-Origin");
   };
