@@ -1,11 +1,16 @@
 #include "roles/api/jobs/definition_orders.h"
 
-#include <algorithm>
+// With -Og and AddressSanitizer, GCC 16 wrongly reports the container's header as uninitialized.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wuninitialized"
 #include <boost/multi_index/composite_key.hpp>
 #include <boost/multi_index/hashed_index.hpp>
 #include <boost/multi_index/member.hpp>
 #include <boost/multi_index/ranked_index.hpp>
 #include <boost/multi_index_container.hpp>
+#pragma GCC diagnostic pop
+
+#include <algorithm>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <functional>
