@@ -107,6 +107,9 @@ Cause failure_cause_of(const Execution& execution) {
   if (execution.http_status != 0) {
     status = http_status_text(execution.http_status);
     is_error_redundant = error.starts_with("received response code");
+    // What follows a colon explains the status, as the address of a redirect does.
+    if (const std::size_t colon = error.find(": "); is_error_redundant && colon != error.npos)
+      return {status, ": " + quotable(error.substr(colon + 2))};
   } else if (const std::int32_t code = execution.exit_code.value_or(0); code != 0) {
     status = "exit code " + std::to_string(code);
     is_error_redundant = error == "exit status " + std::to_string(code);

@@ -3,7 +3,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
+#include <ranges>
 
+#include "domain/model/jobs/job_fields.h"
 #include "extensions/processor/processor.h"
 #include "lib/base/text/edit_distance.h"
 #include "lib/base/text/go_text.h"
@@ -27,6 +30,12 @@ std::vector<std::string> common_warnings(const Settings& settings) {
   const std::string_view forward = setting(settings, "forward");
   if (!forward.empty() && !go::parse_bool(forward)) complain("forward", "true or false");
   return warnings;
+}
+
+std::vector<std::string_view> known_settings(const Processor& processor) {
+  std::vector<std::string_view> known = processor.setting_names();
+  known.insert(known.end(), {"forward", "only", "order"});
+  return known;
 }
 
 }  // namespace
@@ -57,8 +66,7 @@ std::vector<std::string> Processors::warnings(const std::string& name,
     return {"unknown processor " + name + " is ignored" + suggestion(name, names)};
   }
   std::vector<std::string> all = common_warnings(settings);
-  std::vector<std::string_view> known = found->second->setting_names();
-  known.insert(known.end(), {"forward", "only", "order"});
+  const std::vector<std::string_view> known = known_settings(*found->second);
   for (const auto& [key, value] : settings) {
     if (all.size() > kWarningsLimit) break;
     if (!found->second->accepts_any_setting() && !std::ranges::contains(known, key))
@@ -74,10 +82,23 @@ std::vector<std::string> Processors::warnings(const std::string& name,
   return all;
 }
 
+// The code is NotFound if the name, or a setting with a value, is a near miss of a real one.
 Result<void> Processors::check(const std::string& name, const Settings& settings) const {
   const std::vector<std::string> all = warnings(name, settings);
   if (all.empty()) return {};
-  return invalid(fmt::format("{}", fmt::join(all, "; ")));
+  const auto misses = [](std::string_view given, auto&& known) {
+    return !std::ranges::contains(known, given) &&
+           std::ranges::any_of(known, std::bind_front(model::is_near_miss, given));
+  };
+  bool is_misspelled = misses(name, std::views::keys(processors_));
+  const auto found = processors_.find(name);
+  if (found != processors_.end() && !found->second->accepts_any_setting()) {
+    is_misspelled = std::ranges::any_of(settings, [&](const auto& entry) {
+      return !entry.second.empty() && misses(entry.first, known_settings(*found->second));
+    });
+  }
+  return fail(is_misspelled ? ErrorCode::NotFound : ErrorCode::InvalidArgument,
+              fmt::format("{}", fmt::join(all, "; ")));
 }
 
 }  // namespace dkron::processor

@@ -9,7 +9,7 @@ import cases
 import golden_grpc
 from cluster import ClusterTest
 from dkron4_agent import Dkron4Agent, field
-from harness import ServerTest, eventually, run_dkron, soon
+from harness import ServerTest, eventually, parse_time, run_dkron, soon
 from receivers import open_web
 from versions import HOLD
 
@@ -65,7 +65,7 @@ class Doors(ClusterTest):
                                  if key not in ("id", "name", "missed_runs")})
                 self.assertEqual(results(server, f"{kind}-{door}"), [False], f"{kind}-{door}")
             self.assertEqual(meanings, meanings[:1] * 4)
-        self.assertIn("https://shop.example.test/new", server.executions("moved-rest")[0]["output"])
+        self.assertIn("https://shop.example.test/new", server.executions("moved-rest")[0]["cause"])
         server.set_job("everywhere", nodes="all")
         self.assertEqual(results(server, "everywhere"), [True, True])
 
@@ -112,6 +112,8 @@ class OneServer(ServerTest):
         for config in ({"command": "a > f"}, {"command": "a", "env": "A=1,2"}, {"command": "a", "shell": "yes"},
                        {"command": "a\nb\n"}):
             self.assertEqual(self.node.call("POST", "/v1/jobs", job("rotate", config=config)).status, 400, config)
+        for processors in ({"fils": {}}, {"files": {"logdir": "/var/log/dkron"}}):
+            self.assertIn("did you mean", self.apply(job("rotate", processors=processors), status=1))
         self.assertEqual(self.node.get("/v1/jobs"), [])
         tolerated = job("client", config={"command": "exit 1", "project": "x", "timout": ""}, run_on_create=True)
         self.assertEqual(self.node.call("POST", "/v1/jobs", tolerated).status, 201)
@@ -203,6 +205,16 @@ class OneServer(ServerTest):
 
 
 class RisingVersion(ServerTest):
+    def test_the_next_times_begin_with_the_one_that_another_zone_gave(self):
+        node = self.server(arguments=[HOLD], environment={"TZ": "Europe/Berlin"}).start()
+        before = parse_time(node.set_job("yearly", schedule="0 0 9 1 1 *")["next"])
+        node.stop()
+        node.arguments, node.environment = [], {"TZ": "Asia/Tokyo"}
+        node.start()
+        eventually(lambda: node.get("/v1/jobs/yearly").get("cluster_timezone") == "Asia/Tokyo", "the zone is stored")
+        first, second = node.get("/v1/jobs/yearly/next?count=2")
+        self.assertEqual((parse_time(first), second[4:]), (before, "-01-01T09:00:00+09:00"))
+
     def test_stored_jobs_and_those_of_an_older_snapshot_get_the_defaults(self):
         node = self.server(arguments=[HOLD]).start()
         url = f"http://127.0.0.1:{open_web(self, broken=[500] * 4).port}/broken"

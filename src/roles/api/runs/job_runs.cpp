@@ -22,7 +22,14 @@ std::string next_times_json(const model::Job& job, Instant now, std::size_t coun
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   auto json = JsonWriter::array();
   if (!schedule) return json.take();
-  for (const Instant time : model::next_runs(job, TimeZone::local(), now, count)) {
+  std::vector<Instant> times = model::next_runs(job, TimeZone::local(), now, count);
+  // The stored time comes due even if a leader in another time zone has computed it.
+  if (job.next > now && !times.empty() && times.front() != job.next &&
+      schedule->kind() == cron::Schedule::Kind::Fields && !job.cluster_timezone.empty()) {
+    times = model::next_runs(job, TimeZone::local(), job.next, count - 1);
+    times.insert(times.begin(), job.next);
+  }
+  for (const Instant time : times) {
     json.value(format_rfc3339(time, schedule->zone().to_civil(time).utc_offset_seconds));
   }
   return json.take();

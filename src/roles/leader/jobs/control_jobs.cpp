@@ -12,6 +12,7 @@
 #include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/rows.h"
+#include "extensions/executor/dropped.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/try.h"
 #include "roles/leader/control.h"
@@ -53,6 +54,19 @@ std::size_t count_links(const std::vector<model::SharedJob>& jobs,
   for (const auto& [name, job] : stored) add(job);
   for (const model::SharedJob& job : jobs) outside.erase(job->name);
   return outside.size() + links / 100;
+}
+
+// A processor that the stored job has too can be saved again.
+Result<void> refuse_misspelled_processors(const auto& check, const model::Job& job,
+                                          const model::Job* stored) {
+  std::vector<std::string> texts;
+  for (const auto& processor : job.processors) {
+    if (stored != nullptr && std::ranges::contains(stored->processors, processor)) continue;
+    const auto checked = check(processor.first, processor.second);
+    if (!checked && checked.error().code == ErrorCode::NotFound)
+      texts.push_back(checked.error().message);
+  }
+  return executor::refuse_drops(texts);
 }
 
 }  // namespace
@@ -147,11 +161,12 @@ void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
   if (condition != Kind::None) return propose_job(std::move(first), Request, std::move(done));
   // The first result is remembered under the request's ID. The next ID is that of runoncreate.
   if (request.options.repeatable.request_id != 0) request.options.repeatable.request_id += 2;
-  propose_job(std::move(first), Request, [this, request = std::move(request),
-                                 done = std::move(done)](Result<model::Job> stored) {
-    if (stored || !state::is_failed_condition(stored.error())) return done(std::move(stored));
-    propose_job(request, Request, done);
-  });
+  propose_job(
+      std::move(first), Request,
+      [this, request = std::move(request), done = std::move(done)](Result<model::Job> stored) {
+        if (stored || !state::is_failed_condition(stored.error())) return done(std::move(stored));
+        propose_job(request, Request, done);
+      });
 }
 
 void LeaderControl::propose_job(state::SaveJob request, model::JobOrigin origin, OnJob done) {
@@ -200,9 +215,12 @@ void LeaderControl::make_set_commands(Jobs jobs, model::JobOrigin origin, bool i
     Commands commands{.links = count_links(all, stored)};
     for (const model::SharedJob& job : all) {
       const auto known = stored.find(job->name);
-      DK_ASSIGN(
-          auto command,
-          make_set_command(rules, job, known == stored.end() ? nullptr : &known->second, by));
+      if (origin == model::JobOrigin::Request && !cluster.are_former) {
+        DK_TRY(refuse_misspelled_processors(services_.check_processor, *job,
+                                            known == stored.end() ? nullptr : &known->second));
+      }
+      DK_ASSIGN(auto command,
+                make_set_command(rules, job, known == stored.end() ? nullptr : &known->second, by));
       commands.list.push_back(std::move(command));
     }
     return commands;
