@@ -1,8 +1,8 @@
-"""An operator settles the work after each kind of recovery, with old servers that return early, late or never.
+"""An operator settles the work after each kind of recovery, with old servers that return at any point or never.
 
 The survivor misses the last seconds. The operator reads only the list of owed work, and looks at what a step has done
 only if the list says that it may have run. Every step of every time must then have succeeded exactly once, with its
-own time and value.
+own time and value. SEED chooses the failures, and how the jobs catch up, retry and queue.
 """
 
 import json
@@ -21,6 +21,9 @@ SECONDS = 24
 STEPS = ["export", "pdf", "send"]
 STEP_SECONDS = 0.3  # One step is always in progress.
 NODE = {"tags": {"kind": "worker:1"}}
+CATCHING_UP = [{"missed_runs": {"policy": "skip"}}, {}, {"missed_runs": {"policy": "all", "window": "1h"}}]
+# A lost attempt is not retried, because that would be consent to a repeat.
+STEP_POLICIES = [{}, {"concurrency": "queue"}, {"retries": 2, "retry_on": ["1"], "retry": {"delay": "2s"}}]
 FLAGS = ["--lost-run-timeout=2s"]
 
 
@@ -34,10 +37,11 @@ class Operator(ClusterTest):
         self.first = int(time.time()) + 3
         leader = nodes.wait_leader()
         self.work.add(leader, "export", schedule="* * * * * *", starts_at=stamp(self.first), must_succeed="each",
-                      expires_at=stamp(self.first + SECONDS), missed_runs={"policy": "skip"}, seconds=STEP_SECONDS,
-                      **NODE)
+                      expires_at=stamp(self.first + SECONDS), seconds=STEP_SECONDS, **NODE,
+                      **self.choices.choice(CATCHING_UP))
         for parent, step in zip(STEPS, STEPS[1:]):
-            self.work.add(leader, step, parent_job=parent, seconds=STEP_SECONDS, **NODE)
+            self.work.add(leader, step, parent_job=parent, seconds=STEP_SECONDS, **NODE,
+                          **self.choices.choice(STEP_POLICIES))
         # Some steps fail before the loss, and some in the seconds that the survivor misses.
         for second in self.choices.sample(range(9), 4):
             self.work.fail(self.choices.choice(STEPS), stamp(self.first + second))
@@ -45,7 +49,7 @@ class Operator(ClusterTest):
 
     def lose(self, survivor, lost):
         survivor.kill()
-        wait_until(time.time() + 4 + self.choices.random())
+        wait_until(time.time() + self.choices.uniform(2, 9))
         for node in lost:
             node.kill()
 
@@ -83,7 +87,14 @@ class Operator(ClusterTest):
         if returns == "late":
             self.bring_back(lost)
         self.work.repair()
+        if returns == "during":
+            for _ in range(self.choices.randint(1, 4)):
+                self.is_settled(server)
+            self.bring_back(lost)
         eventually(lambda: self.is_settled(server), "nothing is owed", 120)
+        if returns == "after":
+            self.bring_back(lost)
+            eventually(lambda: self.is_settled(server), "the report reopens nothing that is done", 120)
         self.assertEqual(self.work.done(),
                          self.work.expected(STEPS, map(stamp, range(self.first, self.first + SECONDS + 1))))
 
@@ -105,6 +116,12 @@ class Takeovers(Operator):
 
     def test_late(self):
         self.take_over("late")
+
+    def test_during(self):
+        self.take_over("during")
+
+    def test_after(self):
+        self.take_over("after")
 
     def test_never(self):
         self.take_over("never")
@@ -136,6 +153,12 @@ class Recoveries(Operator):
 
     def test_online_late(self):
         self.recover("online", "late")
+
+    def test_online_during(self):
+        self.recover("online", "during")
+
+    def test_online_after(self):
+        self.recover("online", "after")
 
     def test_online_never(self):
         self.recover("online", "never")
