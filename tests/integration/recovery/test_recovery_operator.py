@@ -2,7 +2,7 @@
 
 The survivor misses the last seconds. The operator reads only the list of owed work, and looks at what a step has done
 only if the list says that it may have run. Every step of every time must then have succeeded exactly once, with its
-own time and value. SEED chooses the failures, and how the jobs catch up, retry and queue.
+own time and value. SEED chooses the failures, where the jobs run, and how they catch up, retry and queue.
 """
 
 import json
@@ -20,7 +20,8 @@ from sites import Sites, cli
 SECONDS = 24
 STEPS = ["export", "pdf", "send"]
 STEP_SECONDS = 0.3  # One step is always in progress.
-NODE = {"tags": {"kind": "worker:1"}}
+# On a node that stays up, or on any node, including those that are lost.
+PLACES = [{"tags": {"kind": "worker:1"}}, {"nodes": 1}, {"nodes": 1}]
 CATCHING_UP = [{"missed_runs": {"policy": "skip"}}, {}, {"missed_runs": {"policy": "all", "window": "1h"}}]
 # A lost attempt is not retried, because that would be consent to a repeat.
 STEP_POLICIES = [{}, {"concurrency": "queue"}, {"retries": 2, "retry_on": ["1"], "retry": {"delay": "2s"}}]
@@ -37,10 +38,10 @@ class Operator(ClusterTest):
         self.first = int(time.time()) + 3
         leader = nodes.wait_leader()
         self.work.add(leader, "export", schedule="* * * * * *", starts_at=stamp(self.first), must_succeed="each",
-                      expires_at=stamp(self.first + SECONDS), seconds=STEP_SECONDS, **NODE,
-                      **self.choices.choice(CATCHING_UP))
+                      expires_at=stamp(self.first + SECONDS), seconds=STEP_SECONDS,
+                      **self.choices.choice(PLACES), **self.choices.choice(CATCHING_UP))
         for parent, step in zip(STEPS, STEPS[1:]):
-            self.work.add(leader, step, parent_job=parent, seconds=STEP_SECONDS, **NODE,
+            self.work.add(leader, step, parent_job=parent, seconds=STEP_SECONDS, **self.choices.choice(PLACES),
                           **self.choices.choice(STEP_POLICIES))
         # Some steps fail before the loss, and some in the seconds that the survivor misses.
         for second in self.choices.sample(range(9), 4):
