@@ -200,6 +200,8 @@ dkron_integration_test(recovery TIMEOUT 600
 dkron_integration_test(online_recovery TIMEOUT 400 SOURCES coordination/recover agent/recovery)
 dkron_integration_test(settled_work TIMEOUT 300
   SOURCES core/state/reports core/state/owed core/state/pipelines coordination/recover)
+dkron_integration_test(doubt TIMEOUT 300
+  SOURCES core/state/start core/state/reports core/state/owed coordination/recover roles/leader)
 dkron_integration_test(restore_location TIMEOUT 120 SOURCES core/archive tools/cli/backup)
 dkron_integration_test(partial_restore TIMEOUT 300
   SOURCES core/state/backup roles/api/backup tools/cli/backup)

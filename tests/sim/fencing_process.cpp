@@ -50,7 +50,7 @@ void FencingProcess::Client::send(const std::string& address, state::Request req
 }
 
 void FencingProcess::recover_cluster() {
-  online().coordinator().plan(false, [this](const Result<recover::OnlinePlan>& made) {
+  online().coordinator().plan({}, [this](const Result<recover::OnlinePlan>& made) {
     if (!made) return;
     world_.witness.on_planned(made->plan);
     online().coordinator().apply({made->plan.id, false, "operator"}, [](const auto&) {});

@@ -8,6 +8,7 @@ import { FIXED_PORTS, Server } from './server';
 const [survivor, lost] = [new Server('server1', 2, FIXED_PORTS), new Server('server2', 2, FIXED_PORTS)];
 const PHONE = { viewport: { width: 375, height: 812 } };
 let browser: Browser;
+let lostAt: string;
 
 const open = (server: Server, route: string, options = {}) =>
   visit(browser, `${server.address}/ui/`, route, options);
@@ -31,6 +32,7 @@ beforeAll(async () => {
   await survivor.set('once', 'true', { schedule: `@at ${soon}` });
   await lost.call('GET', '/v1/jobs/once?consistent=true');
   await lost.kill();
+  lostAt = new Date().toISOString();
 });
 afterAll(async () => {
   await browser?.close();
@@ -76,8 +78,13 @@ test('the survivor is recovered with a paused scheduler, which is then resumed',
   const dialog = page.getByRole('dialog');
   await page.getByText('Start or reconnect the missing servers').waitFor();
   await button(page, 'Plan a recovery …').click();
-  await dialog.getByText('A one-off job might run a second time.').waitFor();
-  expect(await dialog.locator('.entries li').first().innerText()).toMatch(/^once One-off.*Will run once/s);
+  await dialog.getByText('Work that may have run does not start without your consent.').waitFor();
+  const firstDue = () => dialog.locator('.entries li').first().innerText();
+  expect(await firstDue()).toMatch(/^once One-off.*May have run, so it is owed/s);
+  // The browser leaves out seconds that are zero.
+  await dialog.getByLabel('The lost servers stopped at').fill(lostAt.slice(0, 19).replace(/:00$/, ''));
+  await button(page, 'Update the plan').click();
+  await expect.poll(firstDue).toMatch(/^once One-off.*Will run once/s);
   expect(await dialog.locator('dl').innerText()).toMatch(/Lost servers\s+server2.*server1.*Up to \d/s);
   expect(await button(page, 'Recover from server1').isDisabled()).toBe(true);
   await checkLook(page, 'recovery-plan');

@@ -52,7 +52,7 @@ test('a switch, and a takeover after which scheduled times may have run', async 
   await screenshot(page, 'may-have-run');
   await page
     .getByRole('listitem')
-    .filter({ hasText: 'after a takeover' })
+    .filter({ hasText: 'after a recovery' })
     .getByRole('button')
     .first()
     .click();

@@ -82,6 +82,7 @@ Result<void> prepare_to_lead(const Plan& plan, const Path& data, const ApplyOpti
   order.way = "plan " + plan.id;
   order.by = options.by;
   order.is_paused = options.is_paused;
+  order.stopped_at = plan.stopped_at;
   order.peers = peers_of(plan);
   order.despite_losses = true;  // The plan tells of them, or is not made.
   if (const BackupReport& backup = plan.continuous_backup; backup.is_newer()) {

@@ -26,6 +26,10 @@ std::string reason_of(const Plan::Other& other, const Plan& plan) {
          plan.chosen.node + ". Review its log first with `dkron recover inspect`";
 }
 
+std::string bound_text(Instant time, const char* otherwise) {
+  return time.is_zero() ? otherwise : format_rfc3339(time.floor_seconds());
+}
+
 std::string losses_of(const Plan& plan) {
   std::string text = "What will be lost:\n";
   if (plan.overruled_epoch != 0)
@@ -34,6 +38,9 @@ std::string losses_of(const Plan& plan) {
     text += "  any changes that were committed on " + names_of(plan.lost) +
             " but did not reach a survivor";
     text += plan.continuous_backup.is_newer() ? " or the backup\n" : "\n";
+    text += "  (the requests, such as edits, manual runs and marks, from " +
+            bound_text(plan.chosen.news_at, "an unknown time") + " until " +
+            bound_text(plan.stopped_at, "those servers stopped") + ")\n";
   }
   if (const std::uint64_t replaced = plan.continuous_backup.replaced_entries; replaced > 0) {
     text += "  " + entries(replaced) + " of " + plan.chosen.node +
@@ -64,12 +71,12 @@ std::string staleness_of(const Plan& plan) {
   if (last.is_zero()) return "Staleness:     unknown\n";
   const Duration age = std::max(plan.made_at - last, Duration(0));
   const BackupReport& backup = plan.continuous_backup;
-  std::string text =
-      "Staleness:     up to " + format_duration(age - age % seconds(1) + seconds(1)) + ". " +
-      (backup.is_newer() ? "The backup" : plan.chosen.node) +
-      (plan.outlook.takeover ? " may be missing the changes since "
-                             : " received its last change at ") +
-      format_rfc3339(last.floor_seconds()) + ".\n";
+  std::string text = "Staleness:     up to " +
+                     format_duration(age - age % seconds(1) + seconds(1)) + ". " +
+                     (backup.is_newer() ? "The backup" : plan.chosen.node) +
+                     (plan.outlook.takeover ? " may be missing the changes since "
+                                            : " received its last change at ") +
+                     format_rfc3339(last.floor_seconds()) + ".\n";
   if (!backup.location.empty() && backup.problem.empty()) return text;
   return text +
          "               If the lost servers kept running after that, check whether a backup is "
@@ -122,6 +129,10 @@ std::string describe_effects(const Plan& plan, bool is_online) {
   if (!plan.continuous_backup.location.empty())
     text += "Backup:        " + describe(plan.continuous_backup) + "\n";
   text += staleness_of(plan);
+  if (!plan.stopped_at.is_zero()) {
+    text += "Stopped at:    " + bound_text(plan.stopped_at, "") +
+            ", as stated. Later times follow each job's missed-run policy.\n";
+  }
   if (!plan.valid_until.is_zero()) {
     text += "Valid until:   " + format_rfc3339(plan.valid_until) + " (for " +
             format_duration(plan.valid_until - plan.made_at.floor_seconds()) +

@@ -35,7 +35,10 @@ store::Recovery record_of(const Order& order, const Report& report, Instant now)
   store::Recovery record;
   record.set_epoch(report.epoch);
   model::set_time(record.mutable_at(), now);
+  model::set_time(record.mutable_stopped_at(),
+                  order.stopped_at.is_zero() ? now : std::min(order.stopped_at, now));
   record.set_node(order.node_name);
+  record.set_old_node(report.old_identity.node_name);
   record.set_way(order.way);
   record.set_by(order.by);
   record.set_digest(report.digest);

@@ -36,7 +36,42 @@ runner::DueJob read_due_job(Members* fields) {
   job.runs = static_cast<std::uint32_t>(fields->number("runs"));
   job.is_one_off = fields->flag("one_off");
   if (!fields->value("needs").is_null()) job.needs = fields->text("needs");
+  job.may_have_run = fields->value("may_have_run") == true;
   return job;
+}
+
+Outlook::Pending read_pending_run(Members* fields) {
+  Outlook::Pending run{fields->text("job"), fields->text("kind"),
+                       fields->value("may_have_run") == true};
+  if (!fields->value("due_at").is_null())
+    run.due_at = parse_rfc3339(fields->text("due_at")).value_or(Instant());
+  return run;
+}
+
+json::array pending_runs_value(const std::vector<Outlook::Pending>& runs) {
+  json::array list;
+  for (const Outlook::Pending& run : runs) {
+    json::object fields{{"job", run.job}, {"kind", run.kind}};
+    if (run.may_have_run) fields["may_have_run"] = true;
+    if (!run.due_at.is_zero()) fields["due_at"] = format_rfc3339(run.due_at);
+    list.push_back(std::move(fields));
+  }
+  return list;
+}
+
+void parse_hosts(Members* fields, Outlook* outlook) {
+  outlook->derives_doubt = !fields->value("hosts").is_null();
+  if (!outlook->derives_doubt) return;
+  for (const json::value& element : fields->list("hosts")) {
+    Members entry(element);
+    outlook->hosts[entry.text("job")].insert(entry.text("node"));
+    fields->take_error(entry);
+  }
+  for (const json::value& element : fields->list("steps")) {
+    Members entry(element);
+    outlook->steps.push_back(read_pending_run(&entry));
+    fields->take_error(entry);
+  }
 }
 
 // Zero if the job's only run is a queued one, which does not expire.
@@ -178,8 +213,7 @@ void read_later_fields(Members* fields, Outlook* outlook) {
   }
   for (const json::value& element : fields->list("pending")) {
     Members entry(element);
-    outlook->pending.push_back(
-        {entry.text("job"), entry.text("kind"), entry.value("may_have_run") == true});
+    outlook->pending.push_back(read_pending_run(&entry));
     fields->take_error(entry);
   }
   outlook->pending_total = fields->number("pending_total");
@@ -222,7 +256,21 @@ std::string describe_pending(const Outlook& outlook) {
   for (const Outlook::Pending& run : outlook.pending) lines.push_back(runner::describe(run));
   return "Pending runs, which start unless a reachable node has run them (--paused holds them):\n" +
          limited_lines(lines, outlook.pending_total) +
-         runner::describe_repeat_risk(outlook.pending);
+         (outlook.derives_doubt ? "" : runner::describe_repeat_risk(outlook.pending));
+}
+
+std::string describe_doubt(const Outlook& outlook) {
+  if (!outlook.derives_doubt) return {};
+  std::vector<std::string> steps;
+  for (const Outlook::Pending& step : outlook.steps) {
+    if (step.may_have_run) steps.push_back(step.job);
+  }
+  const std::string listed =
+      "Steps that may have run, if their turn came before the lost servers stopped:\n" +
+      limited_lines(steps, steps.size());
+  return (steps.empty() ? "" : listed) +
+         "Work that may have run does not start without your consent; `dkron owed` lists it. That\n"
+         "includes the work of any agent that does not report its runs after the recovery.\n";
 }
 
 std::string describe_backfills(const Outlook& outlook) {
@@ -246,7 +294,16 @@ std::string describe_endangered(const Outlook& outlook) {
 }
 
 std::string describe_due_jobs(const Outlook& outlook, Instant now) {
-  if (outlook.is_paused) return "Jobs that will run at once:\n  none; the scheduler is paused\n";
+  if (outlook.is_paused) {
+    std::vector<std::string> names;
+    for (const runner::DueJob& job : outlook.due_jobs) {
+      if (job.may_have_run) names.push_back(job.name);
+    }
+    return "Jobs that will run at once:\n  none; the scheduler is paused\n" +
+           (names.empty() ? ""
+                          : "Jobs that may have run, if the lost servers were resumed:\n" +
+                                limited_lines(names, names.size()));
+  }
   if (outlook.due_jobs.empty()) return "Jobs that will run at once:\n  none are due\n";
   std::vector<runner::DueJob> certain;
   std::vector<std::string> uncertain;
@@ -262,7 +319,7 @@ std::string describe_due_jobs(const Outlook& outlook, Instant now) {
                      limited_lines(uncertain, uncertain.size()) + runner::due_jobs_text(certain);
   if (outlook.due_total > outlook.due_jobs.size())
     text += "  (" + std::to_string(outlook.due_total) + " jobs are due in total)\n";
-  if (!will_run(outlook.due_jobs.front())) return text;
+  if (outlook.derives_doubt || !will_run(outlook.due_jobs.front())) return text;
   return text +
          "  If the lost servers already ran these jobs, they might run a second time. Runs that a\n"
          "  reachable node remembers are not repeated. To decide later, recover with --paused.\n";
@@ -271,7 +328,12 @@ std::string describe_due_jobs(const Outlook& outlook, Instant now) {
 std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& takeover) {
   std::vector<std::string> lines;
   lines.reserve(outlook.due_jobs.size());
+  std::uint64_t total = outlook.due_total;
   for (const runner::DueJob& job : outlook.due_jobs) {
+    if (!outlook.stopped_at.is_zero() && !job.may_have_run) {
+      total -= std::min<std::uint64_t>(total, 1);
+      continue;
+    }
     lines.push_back(job.name + (job.is_one_off ? " (one-off)" : "") + ": due " +
                     (job.count_is_minimum ? "at least " : "") +
                     (job.due_count == 1 ? "at " : std::to_string(job.due_count) + " times since ") +
@@ -279,7 +341,7 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
   }
   std::string text = "Jobs that may have run in region " + takeover.from +
                      " (`dkron owed` then lists these times):\n" +
-                     (lines.empty() ? "  none are due\n" : limited_lines(lines, outlook.due_total));
+                     (lines.empty() ? "  none are due\n" : limited_lines(lines, total));
   if (!lines.empty()) text += "  Their child jobs may have run too.\n";
   if (std::ranges::contains(outlook.pending, "queued run", &Outlook::Pending::kind))
     text += "  The same holds for the queued runs below, if they are for a scheduled time.\n";
@@ -288,6 +350,12 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
   text +=
       "`dkron region status` shows whether every job has a node in region " + takeover.to + ".\n";
   if (takeover.running.empty()) return text;
+  if (outlook.derives_doubt) {
+    return text +
+           "Jobs that were running (they count as running until lost-run-timeout, and are then "
+           "owed):\n" +
+           limited_lines(takeover.running, takeover.running.size());
+  }
   return text +
          "Jobs that were running (until lost-run-timeout they count as running; then they may be "
          "retried,\n" +
@@ -304,8 +372,8 @@ std::string describe_interrupted(const Outlook& outlook, const std::vector<raft:
     if (busy != outlook.busy_jobs.end()) jobs.insert(busy->second.begin(), busy->second.end());
   }
   if (jobs.empty()) return {};
-  return "Jobs that were running on a lost server (if such a run is recorded as lost, it is\n"
-         "retried, or its failure and `finally` steps start):\n" +
+  return "Jobs that were running on a lost server (if such a run is recorded as lost, it may\n"
+         "be retried, or start its failure and `finally` steps):\n" +
          limited_lines({jobs.begin(), jobs.end()}, jobs.size());
 }
 
@@ -329,6 +397,7 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
     if (!names.empty()) outlook.busy_jobs[server.node_name] = std::move(names);
   }
   DK_TRY(read_pending(state, now, &outlook));
+  DK_TRY(read_hosts(state, servers, &outlook));
   DK_TRY(read_backfills(state, &outlook));
   DK_TRY(count_objects(state, &outlook));
   outlook.read_at = now;
@@ -368,24 +437,27 @@ json::value to_value(const Outlook& outlook) {
   for (const auto& [server, jobs] : outlook.busy_jobs) {
     for (const std::string& job : jobs) running.push_back({{"job", job}, {"node", server}});
   }
-  json::array deadlines, pending;
+  json::array deadlines;
   for (const auto& [job, deadline] : outlook.deadlines)
     deadlines.push_back({{"job", job}, {"at", format_rfc3339(deadline)}});
-  for (const Outlook::Pending& run : outlook.pending) {
-    pending.push_back({{"job", run.job}, {"kind", run.kind}});
-    if (run.may_have_run) pending.back().as_object()["may_have_run"] = true;
-  }
   json::object fields{
       {"due_jobs", parse_json(runner::due_jobs_json(outlook.due_jobs)).value_or(nullptr)},
       {"due_total", outlook.due_total},
       {"running", std::move(running)},
       {"deadlines", std::move(deadlines)},
-      {"pending", std::move(pending)},
+      {"pending", pending_runs_value(outlook.pending)},
       {"pending_total", outlook.pending_total},
       {"paused", outlook.is_paused},
       {"objects", json::value_from(outlook.objects)},
       {"secrets_by_key", json::value_from(outlook.secrets)}};
-  json::array backfills, endangered;
+  json::array backfills, endangered, hosts;
+  for (const auto& [job, servers] : outlook.hosts) {
+    for (const std::string& server : servers) hosts.push_back({{"job", job}, {"node", server}});
+  }
+  if (outlook.derives_doubt) {
+    fields["hosts"] = std::move(hosts);
+    fields["steps"] = pending_runs_value(outlook.steps);
+  }
   for (const auto& [job, remaining, total] : outlook.backfills)
     backfills.push_back({{"job", job}, {"remaining", remaining}, {"total", total}});
   if (!backfills.empty()) {
@@ -424,6 +496,7 @@ Result<Outlook> parse_outlook(const json::value& value) {
     fields.take_error(run);
   }
   read_later_fields(&fields, &outlook);
+  parse_hosts(&fields, &outlook);
   parse_backfills(&fields, &outlook);
   parse_endangered(&fields, &outlook);
   if (auto read = fields.result(); !read) return fail(read.error());
@@ -456,9 +529,9 @@ std::string describe_objects(const Outlook& outlook) {
 std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost, Instant now) {
   if (outlook.takeover)
     return describe_takeover(outlook, *outlook.takeover) + describe_pending(outlook) +
-           describe_backfills(outlook) + describe_endangered(outlook);
+           describe_doubt(outlook) + describe_backfills(outlook) + describe_endangered(outlook);
   if (outlook.is_known) {
-    return describe_due_jobs(outlook, now) + describe_pending(outlook) +
+    return describe_due_jobs(outlook, now) + describe_pending(outlook) + describe_doubt(outlook) +
            describe_interrupted(outlook, lost) + describe_backfills(outlook) +
            describe_endangered(outlook);
   }

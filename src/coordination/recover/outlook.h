@@ -1,7 +1,7 @@
 // Outlook: what a survivor's state holds, and the runs that start when it is recovered.
 //
-// The lost servers may have launched the same runs without the survivor learning of it, so a plan
-// lists them before the operator confirms.
+// The lost servers may have launched the same runs without the survivor learning of it. Those runs
+// then wait for consent, so a plan lists them before the operator confirms.
 #pragma once
 
 #include <boost/json/fwd.hpp>
@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,12 @@ struct Outlook {
     bool skips_steps = false;            // Those that are to follow in unfinished pipeline runs.
   };
   std::optional<Takeover> takeover{};
+
+  // From cluster version 12, work that a lost server could have run does not start.
+  bool derives_doubt = false;
+  std::vector<Pending> steps{};  // That follow a due job or an unfinished run.
+  std::map<std::string, std::set<std::string>> hosts{};  // The servers that can run each job.
+  Instant stopped_at{};                                  // See Plan.
 };
 
 // Blocks on the disk.
@@ -77,6 +84,12 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
 
 Result<void> read_takeover(const store::Reader& state, const std::string& survivor,
                            Outlook* outlook, bool is_fenced = false);
+
+// outlook_doubt.cpp. The first completes an outlook that has its due jobs and its pending runs.
+Result<void> read_hosts(const store::Reader& state, const std::vector<raft::Server>& servers,
+                        Outlook* outlook);
+// Marks what the lost servers may have started by `until`. A plan promises no such run.
+void mark_doubt(const std::vector<raft::Server>& lost, Instant until, Outlook* outlook);
 
 boost::json::value to_value(const Outlook& outlook);
 // Null gives an outlook that is not known.

@@ -249,6 +249,20 @@ void warn_about_regions(const Sorted& sorted, const std::string& asked,
   }
 }
 
+// A time without a fraction stands for the whole second.
+Result<Instant> check_stop_time(const Sorted& sorted, Instant stated, Instant now) {
+  if (stated.is_zero()) return stated;
+  if (stated > now)
+    return no("the lost servers cannot have stopped at " + format_rfc3339(stated) +
+              ", which is in the future. State an earlier time, or none");
+  const Instant end = stated.nanos() == 0 ? stated + seconds(1) - nanoseconds(1) : stated;
+  const Inspection& latest = *std::ranges::max_element(sorted.usable, {}, &Inspection::news_at);
+  if (end >= latest.news_at) return end;
+  return no("the lost servers cannot have stopped at " + format_rfc3339(stated) +
+            ", because they were still working at " +
+            format_rfc3339(latest.news_at.floor_seconds()) + ". State a later time, or none");
+}
+
 // ---- Choosing
 
 // What any survivor knows to be committed. Whoever is chosen has it, since it holds the most,
@@ -330,6 +344,7 @@ std::string id_of(const Plan& plan) {
   std::string content = json::serialize(to_object(plan));
   // A plan that applies a newer backup holds only for that backup's history.
   if (plan.continuous_backup.is_newer()) content += std::to_string(plan.continuous_backup.history);
+  if (!plan.stopped_at.is_zero()) content += format_rfc3339(plan.stopped_at);
   char text[17];
   std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(checksum64(content)));
   return text;
@@ -425,9 +440,12 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
     (entry.index <= *kept ? plan.forced : plan.dropped).push_back(entry);
   }
   plan.continuous_backup = backup;
+  DK_ASSIGN(plan.stopped_at, check_stop_time(*sorted, options.stopped_at, now));
   plan.id = id_of(plan);
   plan.outlook = best.outlook;
-  plan.valid_until = valid_until(best.outlook, now);
+  plan.outlook.stopped_at = plan.stopped_at;
+  mark_doubt(plan.lost, plan.stopped_at.is_zero() ? now : plan.stopped_at, &plan.outlook);
+  plan.valid_until = valid_until(plan.outlook, now);
   plan.warnings = warnings_about(best);
   DK_TRY(check_chosen_witness(sorted->usable, &plan.warnings));
   warn_about_regions(*sorted, asked_region, &plan.warnings);
@@ -445,6 +463,7 @@ std::string to_json(const Plan& plan) {
   json::object object = to_object(plan);
   object["id"] = plan.id;
   object["outlook"] = to_value(plan.outlook);
+  if (!plan.stopped_at.is_zero()) object["stopped_at"] = format_rfc3339(plan.stopped_at);
   if (!plan.valid_until.is_zero()) object["valid_until"] = format_rfc3339(plan.valid_until);
   if (!plan.continuous_backup.location.empty())
     object["continuous_backup"] = to_value(plan.continuous_backup);
@@ -473,6 +492,8 @@ Result<Plan> parse_plan(std::string_view text) {
   plan.dropped = read_entries(&members, "dropped");
   DK_ASSIGN(plan.continuous_backup, parse_backup_report(members.value("continuous_backup")));
   plan.id = members.text("id");
+  if (!members.value("stopped_at").is_null())
+    plan.stopped_at = parse_rfc3339(members.text("stopped_at")).value_or(Instant());
   if (!members.value("valid_until").is_null())
     plan.valid_until = parse_rfc3339(members.text("valid_until")).value_or(plan.made_at);
   if (auto read = members.result(); !read) return fail(read.error());

@@ -34,6 +34,7 @@ struct PlanOptions {
   bool despite_quorum = false;         // Enough servers are left to go on without a recovery.
   std::string asked_server{};          // Among equal standbys, those of its region are preferred.
   bool ignore_backup = false;          // Nothing is taken from the continuous backup.
+  Instant stopped_at{};                // See Plan.
 };
 
 struct Plan {
@@ -68,6 +69,8 @@ struct Plan {
   std::vector<ToldEntry> forced;   // Take effect although nobody knows that they were committed.
   std::vector<ToldEntry> dropped;  // Behind kept_index.
   BackupReport continuous_backup;  // If it is newer, kept_index is its last one.
+  // The operator states that the lost servers started nothing after this. Zero: until the recovery.
+  Instant stopped_at;
   // Zero: it does not expire. It is not part of the id, which earlier releases check too.
   Instant valid_until;
 

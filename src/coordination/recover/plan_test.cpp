@@ -323,6 +323,35 @@ TEST(Plan, comes_back_from_its_file_and_notices_hands) {
   EXPECT_FALSE(parse_plan("[1,"));
 }
 
+TEST(Plan, doubts_the_jobs_of_lost_servers_until_the_time_at_which_they_stopped) {
+  Inspection survivor = report("a", {{1, 100}}, 100);
+  survivor.news_at = kNow - seconds(60);
+  Outlook& outlook = survivor.outlook;
+  outlook.is_known = outlook.derives_doubt = true;
+  outlook.due_jobs = {{"early", kNow - seconds(50), 1, false, 1},
+                      {"late", kNow - seconds(20), 1, false, 1},
+                      {"pinned", kNow - seconds(50), 1, false, 1}};
+  outlook.hosts = {{"early", {"a", "b"}}, {"late", {"c"}}, {"pinned", {"a"}}};
+  const auto starting = [&survivor](Instant stopped_at) -> Result<std::string> {
+    PlanOptions options;
+    options.stopped_at = stopped_at;
+    const auto plan = make_plan({survivor}, options, kNow).transform([](const Plan& made) {
+      return parse_plan(to_json(made)).value();
+    });
+    if (!plan) return fail(plan.error());
+    std::string names;
+    for (const runner::DueJob& job : plan->outlook.due_jobs) {
+      EXPECT_EQ(job.may_have_run, job.runs == 0) << job.name;
+      if (job.runs > 0) names += job.name + ";";
+    }
+    return names;
+  };
+  EXPECT_EQ(starting({}).value(), "pinned;");
+  EXPECT_EQ(starting(kNow - seconds(30)).value(), "late;pinned;");
+  EXPECT_THAT(starting(kNow - seconds(61)).error().message, testing::HasSubstr("still working"));
+  EXPECT_THAT(starting(kNow + seconds(1)).error().message, testing::HasSubstr("in the future"));
+}
+
 TEST(Report, comes_back_from_its_file) {
   auto found = report("a", {{1, 100}, {5, 101}}, 97);
   found.snapshots = {{50, 1, kNow, ""}, {20, 1, kNow, "the file 000012.sst is damaged"}};

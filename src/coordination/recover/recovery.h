@@ -64,6 +64,7 @@ struct Order {
   // plan can set, the recovery takes what it can read.
   std::string backup_location{};
   rpc::BackupEnd backup_end{};
+  Instant stopped_at{};  // See Plan.
 };
 
 struct Report {

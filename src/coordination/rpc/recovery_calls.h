@@ -42,6 +42,7 @@ struct RecoveryOrder {
   bool is_paused = false;  // The recovered cluster starts with its scheduler paused.
   std::string by{};
   BackupEnd backup_end{};
+  Instant stopped_at{};  // The lost servers started nothing after this. Zero: unknown.
 };
 
 // The stored rows of the objects that users manage (state/subject.h).

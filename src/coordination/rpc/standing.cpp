@@ -85,6 +85,7 @@ v1::RecoverRequest to_message(const RecoveryOrder& order) {
   message.set_by(order.by);
   message.set_backup_index(order.backup_end.index);
   message.set_backup_history(order.backup_end.history);
+  if (!order.stopped_at.is_zero()) message.set_stopped_at_ns(order.stopped_at.unix_nanos());
   return message;
 }
 
@@ -101,6 +102,8 @@ RecoveryOrder to_order(const v1::RecoverRequest& message) {
   order.is_paused = message.is_paused();
   order.by = message.by();
   order.backup_end = {message.backup_index(), message.backup_history()};
+  if (message.stopped_at_ns() != 0)
+    order.stopped_at = Instant::from_unix_nanos(message.stopped_at_ns());
   return order;
 }
 

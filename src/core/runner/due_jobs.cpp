@@ -15,6 +15,7 @@
 #include "core/state/machine.h"
 #include "core/state/needs/judge.h"
 #include "core/state/pipelines/trigger.h"
+#include "core/state/runs/doubtful_attempts.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -172,7 +173,76 @@ std::string due_line(const DueJob& job) {
   line += job.due_count == 1 ? "; due at "
                              : "; due " + std::string(job.count_is_minimum ? "at least " : "") +
                                    std::to_string(job.due_count) + " times since ";
-  return line + format_rfc3339(job.first_due) + "\n";
+  line += format_rfc3339(job.first_due);
+  if (!job.may_have_run) return line + "\n";
+  return line + (job.runs == 0 ? "; it may have run, so it is owed instead\n"
+                               : "; times that may have run are owed instead\n");
+}
+
+// Asks the start rules' own question, whatever else is in the way of the run.
+Result<bool> is_doubtful_run(const store::Reader& reader, const state::FoundJob& job,
+                             state::StartRequest request) {
+  request.ignores_rivals = true;
+  DK_ASSIGN(const auto facts, state::read_start_facts(reader, job.definition, job.state, request));
+  return state::is_in_doubt(facts, request);
+}
+
+Result<PendingRun> describe_trigger(const store::Reader& reader, const store::FollowUp& follow_up,
+                                    const std::string& name, Instant now) {
+  DK_ASSIGN(const auto trigger, state::read_trigger(reader, follow_up, name, now));
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  DK_ASSIGN(const bool is_doubtful, job ? is_doubtful_run(reader, *job, trigger.request) : false);
+  const bool is_step = trigger.pipeline && trigger.request.kind != state::RunKind::Queued;
+  return PendingRun{name, name == follow_up.job_name() ? "queued run" : "child run",
+                    is_doubtful || (is_step && trigger.request.was_passed), is_step};
+}
+
+// The job's queued run, as it will be asked about in its turn.
+Result<PendingRun> describe_queued(const store::Reader& reader, const store::JobState& job,
+                                   Instant now) {
+  store::FollowUp turn;
+  turn.set_job_name(job.name());
+  turn.set_group(-1);
+  if (job.has_queued_instant()) *turn.mutable_queued_instant() = job.queued_instant();
+  if (job.has_queued_root()) *turn.mutable_queued_root() = job.queued_root();
+  if (job.has_queued_at()) *turn.mutable_queued_at() = job.queued_at();
+  return describe_trigger(reader, turn, job.name(), now);
+}
+
+// One for all of a job's waiting attempts, and one for all of its retries.
+struct PendingAttempts {
+  std::optional<PendingRun> queued;
+  std::optional<PendingRun> retry;
+};
+
+Result<void> add_pending_attempts(const store::Reader& reader, const store::OpenGroup& run,
+                                  Instant now, PendingAttempts* pending) {
+  std::optional<state::FoundJob> job;
+  for (const store::Target& target : run.targets()) {
+    const bool is_retry = target.phase() == store::Target::RETRY_PENDING;
+    if (!is_retry && target.phase() != store::Target::WAITING) continue;
+    std::optional<PendingRun>& listed = is_retry ? pending->retry : pending->queued;
+    if (!job) {
+      DK_ASSIGN(job, state::find_job_rows(reader, run.uid()));
+      if (!job) return {};
+    }
+    const Instant due_at = model::get_time(target.retry_at());
+    if (!listed)
+      listed = {job->state.name(), is_retry ? "retry" : "queued run", false, false, due_at};
+    listed->due_at = std::min(listed->due_at, due_at);
+    if (listed->may_have_run) continue;
+    state::StartRequest request{state::RunKind::Retry, now, now};
+    if (is_retry) {
+      DK_ASSIGN(request.startable_at,
+                state::find_retry_chance(reader, job->definition, run, target, now));
+    } else {
+      request = state::slot_request(run, target, now);
+    }
+    request.open_run = &run;
+    request.target = &target;
+    DK_ASSIGN(listed->may_have_run, is_doubtful_run(reader, *job, request));
+  }
+  return {};
 }
 
 }  // namespace
@@ -180,7 +250,9 @@ std::string due_line(const DueJob& job) {
 Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
                                           const TimeZone& server_zone) {
   DK_ASSIGN(auto work, state::list_open_work(reader));
+  DK_ASSIGN(const auto lost, state::find_lost_history(reader, work.scheduler, now));
   state::StartFacts facts{work.cluster_version};
+  if (lost) facts.recovered_at = lost->recovered_at;
   if (work.scheduler.has_pause())
     facts.standstills.push_back({model::get_time(work.scheduler.pause().since()), now});
   work.scheduler.clear_pause();
@@ -210,6 +282,9 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
     facts.job = state::facts_of(rows->definition, rows->state);
     facts.job.is_at_active_limit = false;  // Like a rival, an active run can finish at any moment.
     job->missed_runs = state::missed_runs_at(*job, work.scheduler.backlog(), now);
+    if (lost) {
+      DK_ASSIGN(facts.doubtful_until, state::find_doubt_end(reader, *lost, rows->definition));
+    }
     std::vector<Instant> launches;
     DueJob due = assess_job(*job, *schedule, facts, barred_until, now, &launches);
     if (!job->needs.empty() || job->waiting_times > 0)
@@ -219,6 +294,7 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
     if (const store::JobState& row = rows->state; row.has_queued_instant())
       add_admitted({{state::RunKind::Queued, model::get_time(row.queued_instant()), now}}, facts,
                    &due);
+    due.may_have_run = due.first_due <= facts.doubtful_until;
     if (due.due_count > 0) jobs.push_back(std::move(due));
   }
   std::ranges::sort(jobs, {}, &DueJob::name);
@@ -250,26 +326,26 @@ Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, I
   DK_ASSIGN(const auto work, state::list_open_work(reader));
   for (const store::FollowUp& follow_up : work.follow_ups) {
     for (const std::string& job : follow_up.children()) {
-      DK_ASSIGN(const auto trigger, state::read_trigger(reader, follow_up, job, now));
-      const bool is_step = trigger.pipeline && trigger.request.kind != state::RunKind::Queued;
-      runs.push_back({job, job == follow_up.job_name() ? "queued run" : "child run",
-                      is_step && (trigger.request.is_unreported || trigger.request.was_passed),
-                      is_step});
+      DK_ASSIGN(runs.emplace_back(), describe_trigger(reader, follow_up, job, now));
     }
   }
-  std::set<std::pair<std::uint64_t, store::Target::Phase>> phases;
-  for (const store::OpenGroup& run : work.groups) {
-    for (const store::Target& target : run.targets()) phases.emplace(run.uid(), target.phase());
-  }
+  std::map<std::uint64_t, PendingAttempts> attempts;
+  for (const store::OpenGroup& run : work.groups)
+    DK_TRY(add_pending_attempts(reader, run, now, &attempts[run.uid()]));
   DK_ASSIGN(const auto uids, list_busy_jobs(reader, work));
   for (const std::uint64_t uid : uids) {
     DK_ASSIGN(const auto job,
               state::read_message<store::JobState>(reader, store::keys::state(uid)));
+    auto& [queued, retry] = attempts[uid];
     // Otherwise the times that wait for `needs` are among the due jobs.
     const bool awaits_needs = work.scheduler.has_pause() && job.waiting_times() > 0;
-    if (job.is_queued() || awaits_needs || phases.contains({uid, store::Target::WAITING}))
-      runs.push_back({job.name(), "queued run"});
-    if (phases.contains({uid, store::Target::RETRY_PENDING})) runs.push_back({job.name(), "retry"});
+    if (!queued && (job.is_queued() || awaits_needs)) queued = {job.name(), "queued run"};
+    if (job.is_queued()) {
+      DK_ASSIGN(const PendingRun turn, describe_queued(reader, job, now));
+      queued->may_have_run |= turn.may_have_run;
+    }
+    if (queued) runs.push_back(*queued);
+    if (retry) runs.push_back(*retry);
   }
   return runs;
 }
@@ -280,7 +356,7 @@ std::string due_jobs_json(const std::vector<DueJob>& jobs) {
     json.begin_object().field("runs", job.runs).field("name", job.name);
     json.field_if_set("needs", job.needs).field("first_due", job.first_due);
     json.field("due_count", job.due_count).field("count_is_minimum", job.count_is_minimum);
-    json.field("one_off", job.is_one_off).end();
+    json.field("one_off", job.is_one_off).field_if_set("may_have_run", job.may_have_run).end();
   }
   return json.take();
 }

@@ -23,6 +23,7 @@ struct DueJob {
   std::uint32_t runs = 0;         // That start; 0: all are skipped or missed.
   bool is_one_off = false;        // Its schedule is @at or @after.
   std::string needs{};            // A job that must still succeed for some of `runs`.
+  bool may_have_run = false;      // Some of its times, on lost servers. Those do not start.
 };
 
 // The enabled jobs with a scheduled time at or before `now` that has no outcome yet, or whose run
@@ -34,8 +35,9 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
 struct PendingRun {
   std::string job;
   std::string kind;           // "child run", "queued run" or "retry".
-  bool may_have_run = false;  // In a lost region, so it is skipped.
+  bool may_have_run = false;  // On lost servers, so it does not start.
   bool is_step = false;       // Of a pipeline run.
+  Instant due_at{};           // Of a retry, which nobody can have started earlier.
 };
 // "report: child run"
 std::string describe(const PendingRun& run);

@@ -449,8 +449,12 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
     missed.window += planned.moved_at - summary.next;
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};
+  // A time that may have run is to be listed as owed, so it does not wait for a node.
   const auto has_node = [&] {
-    return !services_.nodes.select_for(job, planned.needs).empty();
+    return !services_.nodes.select_for(job, planned.needs).empty() ||
+           (summary.next <= planned.doubtful_until &&
+            plan_with_node_wait(input, job.node_wait(), true)->back().first <=
+                planned.doubtful_until);
   };
   auto steps = job.node_wait() == Duration(0)
                    ? std::optional(scheduler::plan(input))

@@ -8,6 +8,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/definitions/job_versions.h"
+#include "core/state/start/doubt.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -56,6 +57,20 @@ Result<Instant> read_decided_until(const store::Reader& reader, const state::Job
   DK_ASSIGN(const auto row,
             state::read_message<store::JobState>(reader, store::keys::state(job.uid)));
   return model::get_time(row.decided_until());
+}
+
+// It only spares a wait, so zero does no harm if the read fails.
+Instant read_doubtful_until(const store::Reader& reader, const state::JobSummary& job,
+                            Instant now) {
+  if (now - job.next < seconds(1)) return {};
+  const auto read = [&]() -> Result<Instant> {
+    DK_ASSIGN(const auto lost, state::find_lost_history(reader, now));
+    if (!lost || job.next > lost->until) return Instant();
+    DK_ASSIGN(const auto definition,
+              state::read_message<store::JobDefinition>(reader, store::keys::definition(job.name)));
+    return state::find_doubt_end(reader, *lost, definition);
+  };
+  return read().value_or(Instant());
 }
 
 // Open days by which every time that could move to the day of `time` does so.
@@ -128,7 +143,7 @@ std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs
       continue;
     }
     loaded.push_back({*job, std::move(*schedule), needs::of_run(**job), is_estimate, nullptr,
-                      *decided_until, *moved_at});
+                      *decided_until, *moved_at, read_doubtful_until(reader_, summary, now_)});
   }
   return loaded;
 }

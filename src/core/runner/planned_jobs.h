@@ -32,6 +32,7 @@ struct Planned {
   Instant decided_until{};  // As in the job's state.
   // The edit whose shorter jitter has moved the job's next time far into the past; zero: none.
   Instant moved_at{};
+  Instant doubtful_until{};  // See state::find_doubt_end(). Zero for a job that is on time.
 };
 
 using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By uid.

@@ -364,7 +364,9 @@ void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarge
                 [this, retry](const Result<std::vector<raft::Outcome>>& outcomes) {
                   if (!outcomes || outcomes->front().code == ErrorCode::Unavailable)
                     return propose_retry_later(retry);
-                  if (outcomes->front().code == ErrorCode::Ok) services_.counters.retries.add();
+                  store::LaunchAnswer answer;
+                  if (answer.ParseFromString(outcomes->front().payload) && answer.launched())
+                    services_.counters.retries.add();
                 });
 }
 

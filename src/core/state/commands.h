@@ -111,6 +111,8 @@ enum class Kind : std::uint16_t {
   MarkNodeWait = 106,
   ReviewRuns = 107,
   ForgetFinishedJobs = 108,
+  UpdateRoster = 109,
+  RecordJournals = 110,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

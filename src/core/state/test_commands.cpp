@@ -12,6 +12,7 @@
 #include "core/state/owed/owed_rows.h"
 #include "core/state/owed/test_commands.h"
 #include "core/state/pipelines/resume_plan.h"
+#include "core/state/reports/test_commands.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/start/waiting_times.h"
@@ -326,11 +327,9 @@ raft::Command RandomCommands::run_report_command() {
   if (one_in(8))
     return from_text(Kind::DismissTimes, "uid: {} dismissals <first {} last {}>", job.uid(),
                      time(-50), time());
-  if (one_in(8)) {
-    store::SettleTimesCommand settle;
-    *settle.add_jobs() = any<store::UncertainTimes>(std::string(kUncertainTimesRows));
-    return make_command(Kind::SettleTimes, settle);
-  }
+  if (one_in(8))
+    return settle_command(any<store::UncertainTimes>(std::string(kUncertainTimesRows)));
+  if (version_ >= 12 && one_in(2)) return random_node_facts(random_, Instant::from_unix(now_s_));
   std::int64_t group = one_in(2)
                            ? any<store::OpenGroup>(store::keys::groups_of(job.uid())).group()
                            : any<store::Execution>(store::keys::executions_of(job.uid())).group();

@@ -7,6 +7,7 @@
 #include "core/state/machine.h"
 #include "core/state/reports/journal_report.h"
 #include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
 
@@ -24,7 +25,9 @@ void JournalReports::start() {
 void JournalReports::stop() {
   term_.end();
   node_.clear();
+  runs_.reset();
   pages_ = {};
+  recorded_.Clear();
   pending_.clear();
   postponed_.clear();
 }
@@ -54,11 +57,18 @@ void JournalReports::read_state(Read read, Then then) {
 }
 
 void JournalReports::check_next() {
-  if (!node_.empty() || pending_.empty()) return;
+  if (!node_.empty()) return;
+  if (pending_.empty()) return commit_journals();
   node_ = pending_.extract(pending_.begin()).value();
-  read_state([node = node_](
-                 const store::Reader& reader) { return state::has_node_reported(reader, node); },
-             [this](bool has_reported) { has_reported ? finish_node() : ask(); });
+  const cluster::Peer* peer = services_.peers.find(node_);
+  journal_ = peer != nullptr ? peer->journal : 0;
+  if (node_ == services_.own.node.node) journal_ = services_.own.node.journal;
+  read_state(
+      [node = node_, journal = journal_](const store::Reader& reader) -> Result<bool> {
+        DK_ASSIGN(const auto unreported, reader.get(state::unreported_key(node, journal)));
+        return unreported ? false : state::has_node_reported(reader, node);
+      },
+      [this](bool has_reported) { has_reported ? finish_node() : ask(); });
 }
 
 void JournalReports::ask() {
@@ -69,6 +79,7 @@ void JournalReports::ask() {
   const cluster::Peer* peer = services_.peers.find(node_);
   if (peer == nullptr || !peer->is_alive() || !peer->has_journal() || peer->rpc_address.empty())
     return finish_node();
+  journal_ = peer->journal;
   services_.client.list_runs(
       peer->rpc_address, since,
       term_.guard([this](Result<std::vector<model::KnownRun>> runs) { on_runs(std::move(runs)); }));
@@ -79,10 +90,11 @@ void JournalReports::on_runs(Result<std::vector<model::KnownRun>> runs) {
     log::debug("dkron: Could not list a node's runs", {{"node", node_}, {"error", runs.error()}});
     return runs.error().code == ErrorCode::Unsupported ? finish_node() : postpone_node(kRetryPause);
   }
+  runs_ = std::make_shared<const std::vector<model::KnownRun>>(std::move(*runs));
   read_state(
-      [node = node_, known = std::move(*runs),
+      [node = node_, known = runs_,
        now = services_.runner.clock.wall()](const store::Reader& reader) -> Result<Pages> {
-        DK_ASSIGN(const auto report, state::plan_journal_report(reader, node, known, now));
+        DK_ASSIGN(const auto report, state::plan_journal_report(reader, node, *known, now));
         Pages pages{.is_complete = !report.empty() && report.back().is_last()};
         for (const store::ReportRunsCommand& page : report)
           pages.commands.push_back(state::make_command(state::Kind::ReportRuns, page));
@@ -95,8 +107,7 @@ void JournalReports::on_runs(Result<std::vector<model::KnownRun>> runs) {
 }
 
 void JournalReports::propose_next() {
-  if (pages_.commands.empty())
-    return pages_.is_complete ? finish_node() : postpone_node(kUnfinishedPause);
+  if (pages_.commands.empty()) return describe_journal();
   std::vector page{std::move(pages_.commands.front())};
   pages_.commands.pop_front();
   term_.propose(std::move(page), [this](const Result<std::vector<raft::Outcome>>& outcomes) {
@@ -104,7 +115,32 @@ void JournalReports::propose_next() {
   });
 }
 
+void JournalReports::describe_journal() {
+  read_state(
+      [node = state::RunTarget{node_, journal_}, known = runs_](const store::Reader& reader) {
+        return state::describe_reported_journal(reader, node, *known);
+      },
+      [this](std::optional<store::RecordJournalsCommand::Journal> journal) {
+        if (journal) *recorded_.add_journals() = std::move(*journal);
+        pages_.is_complete ? finish_node() : postpone_node(kUnfinishedPause);
+      });
+}
+
+void JournalReports::commit_journals() {
+  if (recorded_.journals().empty()) return;
+  store::RecordJournalsCommand command = std::exchange(recorded_, {});
+  command.set_has_results(true);
+  model::set_time(command.mutable_now(), services_.runner.clock.wall());
+  term_.propose({state::make_command(state::Kind::RecordJournals, command)},
+                [this, command](const Result<std::vector<raft::Outcome>>& outcomes) {
+                  if (outcomes) return;
+                  recorded_.mutable_journals()->MergeFrom(command.journals());
+                  commit_alarm_.after(kRetryPause, [this] { commit_journals(); });
+                });
+}
+
 void JournalReports::finish_node() {
+  runs_.reset();
   node_.clear();
   check_next();
 }

@@ -6,11 +6,13 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "core/runner/engine/term.h"
+#include "reports.pb.h"
 #include "roles/leader/run_recall.h"
 
 namespace dkron::leader {
@@ -47,13 +49,20 @@ class JournalReports {
   void ask();
   void on_runs(Result<std::vector<model::KnownRun>> runs);
   void propose_next();
+  void describe_journal();
+  void commit_journals();
   void finish_node();
   void postpone_node(Duration pause);
 
   Services services_;
   runner::Term term_{services_.runner};
+  runner::Term::Alarm commit_alarm_{term_};
   std::string node_;  // That is being handled; empty: none.
+  std::uint64_t journal_ = 0;
+  std::shared_ptr<const std::vector<model::KnownRun>> runs_;
   Pages pages_;
+  // Each of these commands has all owed work reviewed, so one is proposed for many nodes.
+  store::RecordJournalsCommand recorded_;
   std::set<std::string> pending_;
   std::set<std::string> postponed_;
   Duration retry_at_{0};  // Steady time.

@@ -35,6 +35,12 @@ Leader::Leader(Services services)
       journals_(
           {runner_services_, services_.own_server, services_.peers, services_.client, recall_}),
       lost_runs_(runner_services_, services_.peers, services_.client),
+      roster_({runner_services_, services_.peers, services_.cluster_version,
+               [this](const std::string& node) {
+                 const raft::Status status = services_.raft.status();
+                 return !services_.peers.is_standby(node) &&
+                        std::ranges::contains(status.configuration, node, &raft::Server::node_name);
+               }}),
       office_({services_.raft, runner_services_, engine_, services_.cluster_version,
                [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
                std::bind_front(&RunRecall::start, &recall_), services_.on_elected,
@@ -83,6 +89,7 @@ void Leader::await_outage_records(std::function<bool()> is_unrecorded) {
 void Leader::start_duties() {
   lost_runs_.start();
   journals_.start();
+  roster_.start();
   for (const Duty& duty : duties_) {
     if (duty.start) duty.start();
   }
@@ -95,6 +102,7 @@ void Leader::stop_duties() {
   recall_.stop();
   lost_runs_.stop();
   journals_.stop();
+  roster_.stop();
   remote_.stop();
 }
 
@@ -114,6 +122,7 @@ void Leader::on_peer_change(const std::string& name) {
   remote_.on_peer_change(name);
   lost_runs_.on_peer_change(name);
   journals_.on_peer_change(name);
+  roster_.on_peer_change();
 }
 
 void Leader::on_raft_change() {
@@ -137,6 +146,7 @@ void Leader::on_applied(const state::Change& change) {
     state::notify(control_, change);
     state::notify(remote_, change);
     state::notify(lost_runs_, change);
+    state::notify(roster_, change);
   });
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);

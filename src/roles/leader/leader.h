@@ -21,6 +21,7 @@
 #include "roles/leader/office.h"
 #include "roles/leader/remote_runs.h"
 #include "roles/leader/result_recorder.h"
+#include "roles/leader/roster/roster_keeper.h"
 #include "roles/leader/run_recall.h"
 
 namespace dkron::leader {
@@ -145,6 +146,7 @@ class Leader {
   RunRecall recall_;
   JournalReports journals_;
   LostRuns lost_runs_;
+  RosterKeeper roster_;
   Office office_;
   LeaderControl control_;
   ResultRecorder results_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/state/cluster/regions.h"
+#include "core/state/reports/journal_report.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -53,13 +54,17 @@ void RunRecall::start(OnDone done) {
   if (!is_recent()) return done({});
   services_.runner.index.visit(
       [this](const state::JobSummary& job) { since_ = std::max(since_, job.last_instant); });
+  const auto restore = state::read_restore(services_.runner.store.reader());
+  const auto lost = state::find_lost_history(services_.runner.store.reader());
   // While jobs are still loading, that time can be too early. It must not reach back to the runs
   // that a restore has undone.
-  if (services_.runner.index.is_loading()) {
-    const auto restore = state::read_restore(services_.runner.store.reader());
-    if (!restore || since_ <= model::get_time(restore->decided_until()) + kMargin)
-      return term_.after(kRetryPause, [this, done] { start(done); });
-  }
+  const Instant earliest =
+      restore ? model::get_time(restore->decided_until()) + kMargin : Instant();
+  if (!restore || !lost || (services_.runner.index.is_loading() && since_ <= earliest))
+    return term_.after(kRetryPause, [this, done] { start(done); });
+  lost_ = *lost;
+  // An earlier leader may have moved the jobs on, without having heard every node.
+  if (lost_) since_ = std::min(since_, std::max(lost_->since, earliest));
   is_asking_ = true;
   is_collecting_ = true;
   done_ = std::move(done);
@@ -74,8 +79,8 @@ void RunRecall::start(OnDone done) {
   if (unanswered_.empty()) return record();
   patience_alarm_.after(kPatience, [this] {
     log::warning(
-        "dkron: Some nodes did not report their runs after the recovery; those runs may be "
-        "launched again",
+        "dkron: Some nodes did not report their runs after the recovery; work that they could "
+        "have run is owed until they do",
         {{"missing", unanswered_.size()}});
     record();
   });
@@ -92,6 +97,8 @@ void RunRecall::stop() {
   batch_.clear();
   decided_ = {};
   found_.clear();
+  journals_.Clear();
+  batch_journals_.Clear();
 }
 
 void RunRecall::on_peer_change(const std::string& name) {
@@ -151,6 +158,8 @@ void RunRecall::on_answer(const std::string& node, std::uint64_t journal,
 }
 
 void RunRecall::take(const state::RunTarget& node, const std::vector<model::KnownRun>& runs) {
+  if (auto journal = lost_ ? state::describe_journal(*lost_, node, runs) : std::nullopt)
+    *journals_.add_journals() = std::move(*journal);
   for (const model::KnownRun& run : runs) {
     state::JobSummary job;
     if (!services_.runner.index.find(run.key.uid, &job)) continue;
@@ -184,13 +193,14 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
 void RunRecall::record() {
   is_collecting_ = false;
   patience_alarm_.cancel();
-  if (!batch_.empty()) return;
+  if (!batch_.empty() || !batch_journals_.journals().empty()) return;
   while (!found_.empty() && batch_.size() < kRunsPerProposal) {
     batch_.push_back(std::move(found_.extract(found_.begin()).mapped()));
     model::set_time(batch_.back().mutable_now(), services_.runner.clock.wall());
     batch_.back().set_is_late(done_ == nullptr);
   }
-  if (!batch_.empty()) return record_batch();
+  if (found_.empty()) batch_journals_.Swap(&journals_);
+  if (!batch_.empty() || !batch_journals_.journals().empty()) return record_batch();
   if (unanswered_.empty()) hold_launches(Duration(0));
   if (done_ != nullptr) std::exchange(done_, nullptr)(std::exchange(decided_, {}));
 }
@@ -219,14 +229,19 @@ void RunRecall::propose(Result<std::vector<raft::Command>> commands) {
                    {{"error", outcomes.error()}});
       return term_.after(kRetryPause, [this] { record_batch(); });
     }
-    if (const auto count = std::ranges::count(*outcomes, ErrorCode::Ok, &raft::Outcome::code))
+    const int others = batch_journals_.journals().empty() ? 0 : 1;
+    const auto count = std::ranges::count(*outcomes, ErrorCode::Ok, &raft::Outcome::code) - others;
+    if (count > 0)
       log::warning(
           "dkron: Recovered executions from nodes; only the lost servers had recorded them",
           {{"runs", static_cast<std::size_t>(count)}});
     batch_.clear();
+    batch_journals_.Clear();
     record();
   };
   if (!commands) return on_outcomes(fail(commands.error()));
+  if (!batch_journals_.journals().empty())
+    commands->push_back(state::make_command(state::Kind::RecordJournals, batch_journals_));
   if (commands->empty()) return on_outcomes({});
   term_.propose(std::move(*commands), on_outcomes);
 }

@@ -3,7 +3,8 @@
 // A recovery continues from one server's data, which may lack the last launches. The nodes still
 // know them. So a leader asks every node before it starts any attempt, and commits what they report
 // (state/runs/apply_recall.cpp). A node that joins later is asked then, and launches that it may
-// already have run wait for its response. Main loop's thread.
+// already have run wait for its response. With a node's last run, it commits that the node has been
+// heard, which ends the doubt about launches there (state/start/doubt.h). Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,9 @@
 #include "core/runner/engine/term.h"
 #include "core/runner/launcher.h"
 #include "core/runner/runner.h"
+#include "core/state/start/doubt.h"
 #include "domain/model/known_run.h"
+#include "reports.pb.h"
 
 namespace dkron::leader {
 
@@ -86,7 +89,11 @@ class RunRecall {
   runner::Decided decided_;
   std::map<Run, store::RecallRunCommand> found_;
   std::vector<store::RecallRunCommand> batch_;  // Being committed.
-  runner::Term term_{services_.runner};         // Its own alarm is for retries.
+  std::optional<state::LostHistory> lost_;
+  // The journals whose runs are in `found_`, and those that are complete with `batch_`.
+  store::RecordJournalsCommand journals_;
+  store::RecordJournalsCommand batch_journals_;
+  runner::Term term_{services_.runner};  // Its own alarm is for retries.
   runner::Term::Alarm turn_alarm_{term_};
   runner::Term::Alarm patience_alarm_{term_};
 };

@@ -101,8 +101,8 @@ inline constexpr std::string_view kJournalLost =
 
 // The end of a run that started on this node, but that its journal does not have.
 inline constexpr std::string_view kJournalReverted =
-    "the run had started, but the node has no record of it, so the result is unknown. The node's "
-    "data directory was probably restored from an older copy";
+    "the run may have started, but the node has no record of it, so the result is unknown. The "
+    "cluster was recovered, or the node's data directory was restored from an older copy";
 
 class NodeRuns {
  public:

@@ -52,7 +52,7 @@ class OnlineRecovery(ClusterTest):
         cluster, survivor, old = self.stale_survivor()
         plan = self.succeed(survivor, "--dry-run")
         self.assertRegex(plan, r"Staleness: +up to \d+s")
-        self.assertRegex(plan, r"(?s)\n  once\b.*second time")
+        self.assertRegex(plan, r"(?s)\n  once\b.*it may have run, so it is owed instead")
         call_described(survivor, "POST", "/v1/recovery/plan")
         call_described(survivor, "GET", "/v1/recovery/report")
         self.assertIn("add --yes", self.refuse(survivor))

@@ -127,8 +127,8 @@ class Takeover(ClusterTest):
                       **NODE)
         eventually(lambda: self.east.get("/v1/jobs/load")["error_count"], "the first attempt has failed")
         self.cut()
-        self.assertIn("may already have run these retries", self.take_over())
-        self.assertIn("may already have run these retries", cli(self.west, "scheduler", "resume", "--dry-run"))
+        self.assertIn("load: retry\n", self.take_over())
+        self.assertIn("load: retry\n", cli(self.west, "scheduler", "resume", "--dry-run"))
         cli(self.west, "job", "cancel", "load")
         self.assertNotIn("retr", cli(self.west, "scheduler", "resume"))
         self.assertEqual(self.west.get("/v1/runs?outcome=running,waiting")["runs"], [])
@@ -212,7 +212,7 @@ class LostQuorum(ClusterTest):
         eventually(lambda: "Rejoin the fenced server server1 first" in status(), "the advice names the server")
 
     @cases.takes(25)
-    def test_nothing_that_the_lost_servers_may_have_run_is_repeated_without_a_warning(self):
+    def test_nothing_that_the_lost_servers_may_have_run_is_repeated_without_consent(self):
         cluster = self.cluster(servers=3).start()
         survivor, work = cluster["server3"], Work(cluster.directory)
         work.fail("load")
@@ -229,16 +229,17 @@ class LostQuorum(ClusterTest):
         eventually(lambda: time.time() > due + 6, "the time is missed")
         cli(survivor, "recover", "--yes", "--paused")
         preview = cli(survivor, "scheduler", "resume", "--dry-run")
-        self.assertIn("may already have run these retries", preview)
-        self.assertIn("may already have run these times. With --missed=skip", preview)
+        self.assertIn("load: retry\n", preview)
+        self.assertRegex(preview, r"late\b.*it may have run, so it is owed instead")
         self.assertIn("Jobs that count as running: load", preview)
-        self.assertIn("may already have run these times. Check", cli(survivor, "scheduler", "resume"))
+        cli(survivor, "scheduler", "resume")
 
         entry, = eventually(lambda: survivor.get("/v1/owed?job=bill")["entries"], "the time is owed")
         self.assertEqual(entry["code"], "may_have_run")
         self.assertRegex(entry["cause"], "; it may have run$")
         self.assertIn("The old servers may have run MISSED times", cli(survivor, "catch-up", "bill", "--yes"))
-        eventually(lambda: work.done() == work.expected(["bill", "late"], [stamp(due)]), "the catch-up has run it")
+        eventually(lambda: work.done() == work.expected(["bill"], [stamp(due)]), "the catch-up has run it")
+        self.assertEqual(survivor.get("/v1/owed?job=late")["entries"][0]["code"], "may_have_run")
 
 
 if __name__ == "__main__":

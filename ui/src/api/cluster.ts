@@ -22,6 +22,7 @@ export type RecoveryPlan = Pick<
   'id' | 'recovery_epoch' | 'overruled_epoch' | 'stale_seconds' | 'outlook' | 'valid_until' | 'warnings'
 > & {
   continuous_backup?: Plan['continuous_backup'];
+  stopped_at?: string;
   chosen: Pick<Plan['chosen'], 'node' | 'news_at' | 'mends'>;
   others: Pick<Plan['others'][number], 'node' | 'lacks' | 'alone' | 'damage' | 'recovery_epoch'>[];
   lost: Pick<Plan['lost'][number], 'id'>[];

@@ -141,8 +141,8 @@ export const REASON_TABLE: Record<string, ReasonRow> = {
     mayHaveRun: false,
   },
   "failover": {
-    title: "Unknown after a takeover",
-    sentence: "it was due in a lost region, or on servers that are now fenced",
+    title: "Unknown after a recovery",
+    sentence: "it was due on servers that a recovery or a takeover has replaced",
     awaited: "",
     advice: "The lost servers may have run the job. Check that before you backfill it.",
     marksJob: false,

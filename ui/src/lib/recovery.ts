@@ -45,6 +45,12 @@ export function sortDueJobs(jobs: DueJob[]): DueJob[] {
 export const describeRuns = (runs: number) =>
   runs === 0 ? 'Will not run' : runs === 1 ? 'Will run once' : `Will run ${formatCount(runs)} times`;
 
+export function describeOutlook(job: Pick<DueJob, 'runs' | 'may_have_run'>, skipsAll = false): string {
+  const runs = skipsAll ? 0 : job.runs;
+  if (!job.may_have_run) return describeRuns(runs);
+  return runs === 0 ? 'May have run, so it is owed' : `Partly owed. ${describeRuns(runs)}`;
+}
+
 export function describeDifference({ difference, fields }: JobDifference, server: string): string {
   if (difference === 'changed') return `Differs in ${fields.join(', ')}`;
   return difference === 'only_on_fenced' ? `Only on ${server}` : 'Only in the recovered cluster';

@@ -1,7 +1,7 @@
 // The jobs that are due, and what happens to each when scheduling starts again.
 import type { DueJob } from '../api/cluster';
 import { formatCount } from '../lib/count';
-import { describeRuns, sortDueJobs } from '../lib/recovery';
+import { describeOutlook, sortDueJobs } from '../lib/recovery';
 import { ShortList } from './short-list';
 import { Moment } from './time';
 
@@ -21,7 +21,7 @@ export function DueJobs({ jobs, total, skipsAll }: { jobs: DueJob[]; total?: num
             </small>
           </div>
           <span>
-            {describeRuns(skipsAll ? 0 : job.runs)}
+            {describeOutlook(job, skipsAll)}
             {job.needs && job.runs > 0 && !skipsAll && ` if ${job.needs} succeeds`}
           </span>
         </>

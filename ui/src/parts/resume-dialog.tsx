@@ -61,8 +61,8 @@ function Resume() {
                 <h3>Jobs that count as running</h3>
                 <ShortList items={status.running_jobs} className="names mono" />
                 <p className="note">
-                  If such a run is recorded as lost, it is retried, or its failure and finally steps start,
-                  even if it has succeeded. A hold keeps such a step from starting.
+                  If such a run is recorded as lost, it may be retried, or start its failure and finally
+                  steps, even if it has succeeded. A hold keeps such a step from starting.
                 </p>
               </section>
             )}

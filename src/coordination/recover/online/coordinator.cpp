@@ -60,7 +60,7 @@ void Coordinator::survey_servers(std::function<void(Survey)> done) {
 
 // ---- Recovery
 
-void Coordinator::plan(SurveyTargets targets, bool ignore_backup, OnPlan done) {
+void Coordinator::plan(SurveyTargets targets, const PlanOptions& options, OnPlan done) {
   if (standing().has_leader) targets.members.clear();
   // Lost servers make both the survey and the ping wait, so they run together.
   const auto silent = std::make_shared<std::vector<std::string>>();
@@ -73,16 +73,16 @@ void Coordinator::plan(SurveyTargets targets, bool ignore_backup, OnPlan done) {
     });
   }
   take_survey(services_.client.recovery(), standing(), targets,
-              [this, silent, ignore_backup, done = std::move(done)](Survey found) {
+              [this, silent, options, done = std::move(done)](Survey found) {
                 found.silent = *silent;
                 const auto survivors = find_survivors(found);
                 if (!survivors) return done(fail(survivors.error()));
-                inspect(std::move(found), *survivors, ignore_backup, done);
+                inspect(std::move(found), *survivors, options, done);
               });
 }
 
 void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survivors,
-                          bool ignore_backup, OnPlan done) {
+                          const PlanOptions& options, OnPlan done) {
   struct Reports {
     Survey survey;
     OnPlan done;
@@ -93,7 +93,7 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
   const auto reports =
       std::make_shared<Reports>(Reports{std::move(survey), std::move(done), survivors.size()});
   for (const rpc::Standing& server : survivors) {
-    const auto on_report = [this, reports, ignore_backup,
+    const auto on_report = [this, reports, options,
                             name = server.node_name](const Result<std::string>& text) {
       auto report = text.and_then([](const std::string& json) { return parse_report(json); });
       if (report) {
@@ -104,7 +104,7 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
       if (--reports->open > 0) return;
       if (reports->error) return reports->done(fail(*reports->error));
       const auto made =
-          make_online_plan(reports->survey, reports->list, services_.clock.wall(), ignore_backup);
+          make_online_plan(reports->survey, reports->list, services_.clock.wall(), options);
       if (!made) return reports->done(made);
       check_lost(reports->survey, *made, reports->done);
     };
@@ -138,9 +138,9 @@ void Coordinator::apply(Confirmation confirmation, OnPlan done) {
     std::ranges::move(targets.live_servers, std::back_inserter(targets.other_servers));
     targets.live_servers.clear();
   }
-  const bool ignore_backup = confirmation.ignore_backup;
+  const PlanOptions options = confirmation.options;
   plan(
-      std::move(targets), ignore_backup,
+      std::move(targets), options,
       [this, confirmation = std::move(confirmation),
        done = std::move(done)](Result<OnlinePlan> made) {
         if (!made) return done(std::move(made));

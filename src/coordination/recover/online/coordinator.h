@@ -52,8 +52,8 @@ class Coordinator {
 
   using OnPlan = std::function<void(Result<OnlinePlan>)>;
   // Changes nothing. Conflict: the recovery is refused.
-  void plan(bool ignore_backup, OnPlan done) {
-    plan(services_.targets(), ignore_backup, std::move(done));
+  void plan(const PlanOptions& options, OnPlan done) {
+    plan(services_.targets(), options, std::move(done));
   }
 
   struct Confirmation {
@@ -61,7 +61,7 @@ class Coordinator {
     std::string plan_id;
     std::optional<bool> is_paused;  // By default, only a takeover is.
     std::string by;
-    bool ignore_backup = false;
+    PlanOptions options{};
   };
   // Responds when the chosen survivor has accepted the plan.
   void apply(Confirmation confirmation, OnPlan done);
@@ -81,10 +81,10 @@ class Coordinator {
     std::string leader_address;  // Of the cluster that fenced it.
   };
 
-  void plan(SurveyTargets targets, bool ignore_backup, OnPlan done);
+  void plan(SurveyTargets targets, const PlanOptions& options, OnPlan done);
   void survey_servers(std::function<void(Survey)> done);
-  void inspect(Survey survey, const std::vector<rpc::Standing>& survivors, bool ignore_backup,
-               OnPlan done);
+  void inspect(Survey survey, const std::vector<rpc::Standing>& survivors,
+               const PlanOptions& options, OnPlan done);
   void check_lost(const Survey& survey, const OnlinePlan& made, const OnPlan& done);
   void find_sides(const std::string& server, std::function<void(Result<Sides>)> done);
   void compare(const Sides& sides, std::function<void(Result<StateDiff>)> done);

@@ -53,6 +53,7 @@ std::string stable_id(const Plan& plan) {
   std::string text = plan.chosen.node + "\n" + plan.chosen.digest + "\n";
   for (const Plan::Other& other : plan.others) text += other.node + "\n" + other.digest + "\n";
   text += std::to_string(plan.overruled_epoch);
+  if (!plan.stopped_at.is_zero()) text += "\n" + format_rfc3339(plan.stopped_at);
   // Not its end: a site that is only cut off keeps extending the backup.
   if (const BackupReport& backup = plan.continuous_backup; backup.is_newer())
     text +=
@@ -97,9 +98,7 @@ Result<std::vector<rpc::Standing>> find_survivors(const Survey& survey) {
 }
 
 Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Inspection>& reports,
-                                    Instant now, bool ignore_backup) {
-  PlanOptions options;
-  options.ignore_backup = ignore_backup;
+                                    Instant now, PlanOptions options) {
   options.asked_server = survey.reachable.front().node_name;
   auto plan = make_plan(reports, options, now);
   // The request was valid; it is the cluster that does not allow it.
@@ -111,6 +110,7 @@ Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Insp
   order.recovery_epoch = online.plan.recovery_epoch;
   const BackupReport& backup = online.plan.continuous_backup;
   order.backup_end = {backup.last_index, backup.history};
+  order.stopped_at = online.plan.stopped_at;
   order.log_end.index = online.plan.chosen.last_index;
   for (const rpc::Standing& server : survey.reachable) {
     if (server.cluster_id != online.plan.cluster_id ||
@@ -134,7 +134,7 @@ Result<void> confirm(const std::string& id, Instant now, OnlinePlan* current) {
   const bool expires = parts.size() == 2 && parts[1].size() <= 10 && whole_number(parts[1]);
   if ((expires ? parts[0] : std::string_view(id)) != split_at(current->plan.id, '-')[0]) {
     return refuse_online("the survivors, their data or the backup have changed since plan " + id +
-                         " was made. Make a new plan");
+                         " was made, or the request has other options. Make a new plan");
   }
   if (expires && !current->order.is_paused) {
     const auto until = static_cast<std::int64_t>(*whole_number(parts[1]));

@@ -25,7 +25,7 @@ struct OnlinePlan {
 
 // `reports` are those of find_survivors(survey). Errors as for make_plan().
 Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Inspection>& reports,
-                                    Instant now, bool ignore_backup = false);
+                                    Instant now, PlanOptions options = {});
 
 // Gives `current` the id that the operator confirmed. Conflict: that plan is outdated.
 Result<void> confirm(const std::string& id, Instant now, OnlinePlan* current);

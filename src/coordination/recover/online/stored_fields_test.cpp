@@ -50,7 +50,7 @@ std::vector<StoredSample> stored_samples() {
       {"t/t/a", "AclToken", "", ""},
       {"m/drained", "DrainedNodes", "", "list.since list.by"},
       {"m/scheduler", "SchedulerState", "",
-       "revision past skip_until takeover_at backlog pause.since pause.by pause.until "
+       "revision past skip_until takeover_at backlog lost pause.since pause.by pause.until "
        "pause.skips_missed pause.holds_all"},
       {"m/cluster", "ClusterState", "",
        "cluster_id format_version last_uid cluster_version fence_offset timezone"},
@@ -65,7 +65,7 @@ constexpr std::string_view kUncomparedRows =
     "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ y/due/ y/job-count y/w/ y/wc/ y/x/ "
     "m/applied m/audit m/audit/ m/deleted-runs/ m/deleted-until m/fenced m/recoveries m/restore "
     "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings y/outages "
-    "m/alerts/";
+    "m/alerts/ m/roster/ m/unreported/";
 
 bool has_word(std::string_view words, std::string_view word) {
   return (" " + std::string(words) + " ").find(" " + std::string(word) + " ") != std::string::npos;

@@ -71,6 +71,7 @@ Order order_for(const rpc::RecoveryOrder& request, const Path& data,
   order.overruled_epoch = request.overruled_epoch;
   order.overruled_servers = request.overruled_servers;
   order.backup_end = request.backup_end;
+  order.stopped_at = request.stopped_at;
   return order;
 }
 

@@ -12,6 +12,7 @@
 #include "core/runner/owed/owed_watch.h"
 #include "core/runner/success_watch.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/runs/doubtful_attempts.h"
 #include "lib/base/assert.h"
 
 namespace dkron::runner {
@@ -55,9 +56,10 @@ void Engine::start(const Decided& decided, const OnStarted& done) {
   // The runner acts on what changes during the read. It is harmless if the read has it too.
   if (may_launch_) runner_.start();
   using Work = std::pair<state::OpenWork, std::vector<state::ActiveRun>>;
-  const auto read = [&store = services_.store]() -> Result<Work> {
+  const auto read = [&store = services_.store, now = services_.clock.wall()]() -> Result<Work> {
     const auto reader = store.snapshot();
     DK_ASSIGN(auto open, state::list_open_work(*reader));
+    DK_TRY(state::bar_moved_attempts(*reader, now, &open.groups));
     DK_ASSIGN(auto pipelines, state::list_all_active_runs(*reader));
     return Work{std::move(open), std::move(pipelines)};
   };

@@ -91,7 +91,8 @@ Result<void> recover_regions(Txn& txn, const store::Recovery& recovery) {
   DK_ASSIGN(auto regions, read_regions(txn.batch()));
   const store::Regions::Server survivor = listed_server(regions, recovery.node());
   if (survivor.name().empty()) return {};
-  if (is_takeover(regions, recovery)) DK_TRY(record_takeover(txn, recovery.at()));
+  if (is_takeover(regions, recovery))
+    DK_TRY(record_takeover(txn, recovery.has_stopped_at() ? recovery.stopped_at() : recovery.at()));
   for (const store::Regions::Server& server : regions.servers())
     remember_region(server.region(), &regions);
   activate_region(survivor.region(), &regions);

@@ -6,6 +6,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/needs/rules.h"
+#include "core/state/owed/journal_evidence.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
 #include "core/state/reasons.h"
@@ -322,8 +323,8 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
   const OwedSource source = is_reported ? OwedSource::Adoption : OwedSource::Regular;
   return OwedList::edit_later(txn, uid, [=](OwedList& list) -> Result<void> {
     DK_TRY(record_undone(list, entry, source, previous));
-    return is_stale || entry.reason() == LedgerRow::FAILOVER ? clear_unreported(list)
-                                                             : Result<void>();
+    DK_ASSIGN(const bool has_evidence, may_be_reported(list.txn(), entry.reason()));
+    return is_stale || has_evidence ? clear_unreported(list) : Result<void>();
   });
 }
 

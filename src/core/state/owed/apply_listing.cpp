@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/state/owed/blocking_run.h"
+#include "core/state/owed/journal_evidence.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
 #include "domain/model/rows.h"
@@ -59,8 +60,8 @@ Result<Outcome> apply_list_owed_times(Txn& txn, const store::ListOwedTimesComman
     range->set_first(command.next());
     DK_TRY(list->put(*range));
   }
-  if (range->is_stale() || range->reason() == store::LedgerRow::FAILOVER)
-    DK_TRY(clear_unreported(*list));
+  DK_ASSIGN(const bool has_evidence, may_be_reported(txn, range->reason()));
+  if (range->is_stale() || has_evidence) DK_TRY(clear_unreported(*list));
   DK_TRY(list->save());
   return Outcome{};
 }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/state/history/run_index.h"
+#include "core/state/owed/journal_evidence.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
 #include "core/state/pipelines/rules.h"
@@ -97,6 +98,30 @@ Result<bool> doubt_listed_run(OwedList& list, Instant time) {
   return true;
 }
 
+// What the journals of the nodes and the end of the lost history show not to have run.
+Result<void> clear_by_journals(OwedList& list) {
+  DK_ASSIGN(const auto lost, find_lost_history(list.reader()));
+  if (!lost) return {};
+  DK_ASSIGN(auto entries, list_entries(list));
+  std::ranges::stable_partition(
+      entries, [](const OwedEntry& entry) { return entry.kind() == OwedEntry::LATEST; });
+  std::optional<ReportedTimes> reported;
+  for (const OwedEntry& entry : entries) {
+    DK_ASSIGN(const auto from, find_first_certain_time(list, *lost, entry));
+    if (!from) continue;
+    if (entry.pipeline_run() != 0) {
+      DK_TRY(clear_withheld_steps(list, entry));
+      DK_TRY(clear_pipeline_entry(list, entry));
+      continue;
+    }
+    if (!reported) {
+      DK_ASSIGN(reported, list_reported_times(list.reader(), list.uid()));
+    }
+    DK_TRY(clear_times(list, entry, *from, *reported));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::set<std::uint64_t>> list_owing_jobs(const store::Reader& reader) {
@@ -145,6 +170,7 @@ Result<void> doubt_restored_time(Txn& txn, std::uint64_t uid, Instant time) {
 }
 
 Result<void> clear_unreported(OwedList& list) {
+  DK_TRY(clear_by_journals(list));
   DK_ASSIGN(const auto start, find_reports_start(list.reader(), list.uid()));
   if (!start) return {};
   const std::int64_t from = index_time(*start) + 1;

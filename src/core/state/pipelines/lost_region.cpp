@@ -1,7 +1,6 @@
 #include "core/state/pipelines/lost_region.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -10,7 +9,9 @@
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/start/doubt.h"
 #include "core/state/start/facts.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
@@ -22,12 +23,19 @@ namespace {
 // A result that arrives later may have gone to the old leader first.
 constexpr Duration kPromptResult = seconds(2);
 
-// The takeover that interrupted the run, unless the lost region is known not to have continued it.
-Result<std::optional<store::Recovery>> find_unreported_takeover(const Pipeline& pipeline,
-                                                                Instant now) {
+// A recovery that has interrupted a pipeline run.
+struct Interruption {
+  Instant at;
+  std::uint64_t kept_index = 0;
+  std::optional<LostHistory> lost{};  // Without it, every step that is not claimed is in doubt.
+};
+
+// Before kLostHistoryVersion, only a takeover counts, until its old servers have reported.
+Result<std::optional<Interruption>> find_unreported_takeover(const Pipeline& pipeline,
+                                                             const store::SchedulerState& scheduler,
+                                                             Instant now) {
   const store::Reader& reader = pipeline.reader();
   const store::Root& root = pipeline.run().root();
-  DK_ASSIGN(const auto scheduler, read_scheduler(reader));
   const Instant began_at = Instant::from_unix_nanos(root.group());
   Instant limit = takeover_limit(scheduler, now);
   if (scheduler.has_pause()) {
@@ -46,18 +54,25 @@ Result<std::optional<store::Recovery>> find_unreported_takeover(const Pipeline& 
     return std::nullopt;
   DK_ASSIGN(const auto reported_from, find_reports_start(reader, root.uid()));
   if (reported_from && began_at > *reported_from) return std::nullopt;
-  return std::optional(*takeover);
+  return Interruption{model::get_time(takeover->at()), takeover->kept_index()};
+}
+
+Result<std::optional<Interruption>> find_interruption(const Pipeline& pipeline, Instant now) {
+  DK_ASSIGN(const auto scheduler, read_scheduler(pipeline.reader()));
+  DK_ASSIGN(const auto lost, find_lost_history(pipeline.reader(), scheduler, now));
+  if (!lost) return find_unreported_takeover(pipeline, scheduler, now);
+  if (!lost->knew(pipeline.run().root().group(), pipeline.run().is_recalled())) return std::nullopt;
+  return Interruption{std::min(lost->until, lost->recovered_at), lost->index - 1, lost};
 }
 
 // A claim from before the takeover was made by the region that is now lost.
-Result<bool> is_claimed(const Pipeline& pipeline, StepId id, const store::Recovery& takeover) {
+Result<bool> is_claimed(const Pipeline& pipeline, StepId id, const Interruption& takeover) {
   DK_ASSIGN(const auto step, pipeline.step(id));
-  return step.claimed_index() > takeover.kept_index();
+  return step.claimed_index() > takeover.kept_index;
 }
 
 // A `finally` step waits for every step above it.
-Result<bool> is_below_claimed(const Pipeline& pipeline, StepId id,
-                              const store::Recovery& takeover) {
+Result<bool> is_below_claimed(const Pipeline& pipeline, StepId id, const Interruption& takeover) {
   for (const StepId step : pipeline.graph().steps_above(id)) {
     DK_ASSIGN(const bool is_found, is_claimed(pipeline, step, takeover));
     if (is_found) return true;
@@ -65,7 +80,7 @@ Result<bool> is_below_claimed(const Pipeline& pipeline, StepId id,
   return false;
 }
 
-Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const store::Recovery& takeover) {
+Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const Interruption& takeover) {
   const PipelineGraph& graph = pipeline.graph();
   if (graph.is_finally(id)) return is_below_claimed(pipeline, id, takeover);
   DK_ASSIGN(const auto step, pipeline.step(id));
@@ -82,6 +97,24 @@ Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const store::R
   return claimed > 0 && (unclaimed == 0 || !graph[id].needs_any());
 }
 
+// Whether the lost servers cannot have had the result of this run, which has just ended.
+bool is_beyond_reach(std::int64_t run, const std::vector<store::Execution>& attempts,
+                     const Interruption& takeover, Instant now) {
+  const auto& lost = takeover.lost;
+  // It was launched here, so it was not in doubt, or a user has consented.
+  if (lost && Instant::from_unix_nanos(run) > std::max(lost->until, lost->recovered_at))
+    return true;
+  Instant last_end;
+  for (const store::Execution& attempt : attempts) {
+    const Instant end = model::get_time(attempt.finished_at());
+    // After such an attempt, the lost servers may have run a retry of their own.
+    if (attempt.lost() || attempt.never_started() || (!lost && end <= takeover.at)) return false;
+    if (!lost || !attempt.has_retry()) last_end = std::max(last_end, end);
+  }
+  if (!lost) return last_end + kPromptResult >= now;
+  return last_end > takeover.at && (!lost->may_continue || last_end + kPromptResult >= now);
+}
+
 Result<void> set_claim(const StepChange& change, bool is_set, Pipeline* pipeline) {
   DK_ASSIGN(auto step, pipeline->step(change.id));
   step.set_claimed_index(is_set ? change.index : 0);
@@ -92,14 +125,22 @@ Result<void> set_claim(const StepChange& change, bool is_set, Pipeline* pipeline
 
 Result<bool> may_have_run_elsewhere(const Pipeline& pipeline, StepId id, Instant now) {
   DK_ASSERT(id < pipeline.graph().size());
-  DK_ASSIGN(const auto takeover, find_unreported_takeover(pipeline, now));
+  DK_ASSIGN(const auto takeover, find_interruption(pipeline, now));
   if (!takeover) return false;
-  return is_claimed(pipeline, id, *takeover).transform(std::logical_not());
+  DK_ASSIGN(const bool is_out_of_reach, is_claimed(pipeline, id, *takeover));
+  if (is_out_of_reach || !takeover->lost) return !is_out_of_reach;
+  const store::Root& root = pipeline.run().root();
+  DK_ASSIGN(const auto job,
+            read_message<store::JobDefinition>(
+                pipeline.reader(), store::keys::definition(pipeline.graph()[id].job())));
+  DK_ASSIGN(const Instant doubt_end,
+            find_doubt_end(pipeline.reader(), *takeover->lost, job, {.root_uid = root.uid()}));
+  return std::min(Instant::from_unix_nanos(root.group()), takeover->lost->until) <= doubt_end;
 }
 
 Result<void> claim_by_parents(const StepChange& change, Pipeline* pipeline) {
   DK_ASSERT(!is_untriggered(pipeline->phase(change.id)));
-  DK_ASSIGN(const auto takeover, find_unreported_takeover(*pipeline, change.now));
+  DK_ASSIGN(const auto takeover, find_interruption(*pipeline, change.now));
   if (!takeover) return {};
   DK_ASSIGN(const bool is_set, follows_claimed(*pipeline, change.id, *takeover));
   return set_claim(change, is_set, pipeline);
@@ -114,21 +155,13 @@ Result<void> claim_by_request(const StepChange& change, Pipeline* pipeline) {
 
 Result<void> claim_by_result(const StepChange& change, std::int64_t run, Pipeline* pipeline) {
   DK_ASSERT(!is_untriggered(pipeline->phase(change.id)));
-  DK_ASSIGN(const auto takeover, find_unreported_takeover(*pipeline, change.now));
+  DK_ASSIGN(const auto takeover, find_interruption(*pipeline, change.now));
   // The claim of a repeating step is for all of its runs.
   if (!takeover || pipeline->graph().is_repeating(change.id)) return {};
   DK_ASSIGN(const auto step, pipeline->step(change.id));
   DK_ASSIGN(const auto attempts, read_attempts(pipeline->reader(), step.uid(), run));
-  Instant last_end;
-  for (const store::Execution& attempt : attempts) {
-    const Instant end = model::get_time(attempt.finished_at());
-    // After such an attempt, the lost region may have run a retry of its own.
-    if (attempt.lost() || attempt.never_started() || end <= model::get_time(takeover->at()))
-      return {};
-    last_end = std::max(last_end, end);
-  }
-  return last_end + kPromptResult >= change.now ? set_claim(change, true, pipeline)
-                                                : Result<void>();
+  return is_beyond_reach(run, attempts, *takeover, change.now) ? set_claim(change, true, pipeline)
+                                                               : Result<void>();
 }
 
 }  // namespace dkron::state

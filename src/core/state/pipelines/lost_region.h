@@ -1,8 +1,8 @@
-// What a takeover leaves unknown about the pipeline runs that were in progress.
+// Which steps of the pipeline runs that were in progress a lost history (start/doubt.h) can reach.
 //
-// Until its servers have reported, the lost region may have started any further step of such a run,
-// except those that this cluster has claimed: a step that a user has resumed, one whose result has
-// come here first, and those that can only follow them.
+// The lost servers may have started any further step of such a run, except those that this cluster
+// has claimed: a step that a user has resumed, one whose result has come here first, and those that
+// can only follow them.
 // Reads the disk: worker threads and the Raft thread only.
 #pragma once
 

@@ -56,6 +56,7 @@ Result<void> add_pipeline_facts(const store::Reader& reader, const Pipeline& pip
   if (run.is_backfill()) request->kind = RunKind::BackfillStep;
   if (is_canceled(run) && !graph.is_cleanup(id)) request->withdrawal = Withdrawal::PipelineCanceled;
   request->is_catching_up = keeps_order || graph.is_finally(id);
+  request->startable_at.reset();
   DK_ASSIGN(request->is_unreported, may_have_run_elsewhere(pipeline, id, request->now));
   DK_ASSIGN(request->was_passed, was_step_passed(pipeline, id));
   // Other runs wait for one that has its turn, so it must not wait for them.
@@ -92,6 +93,9 @@ Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp&
       request.time = model::get_time(follow_up.queued_instant());
     }
   }
+  // A step of a stored pipeline run replaces this by what its parents show.
+  request.startable_at =
+      trigger.root ? Instant::from_unix_nanos(trigger.root->group()) : request.queued_at;
   if (!trigger.root) return trigger;
   DK_ASSIGN(const auto cluster, read_cluster(reader));
   if (cluster_version_of(cluster) >= kPipelineGraphVersion) {

@@ -11,6 +11,7 @@
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
+#include "core/state/start/doubt.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
@@ -72,14 +73,17 @@ struct EndingWait {
   Result<Outcome> skip(const Verdict& verdict) {
     const LedgerRow::Reason reason = verdict.reason;
     DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-    if (reason == LedgerRow::HELD && is_backfill_step(run) && version >= kHeldStepsVersion &&
+    const bool is_doubtful = reason == LedgerRow::FAILOVER && version >= kLostHistoryVersion;
+    const bool skips_step = (reason == LedgerRow::HELD && version >= kHeldStepsVersion) ||
+                            (is_doubtful && is_unstarted(run));
+    if (skips_step && is_backfill_step(run) &&
         std::ranges::all_of(run.targets(), &std::string::empty, &store::Target::canceled_by))
       return skip_backfill_step(reason);
     if (!is_automatic(run) && !may_have_run(reason))
       return drop(reason, "the run did not start: " + std::string(verdict.cause));
     if (!is_automatic(run) || !is_unstarted(run)) {
-      const std::string where =
-          reason == LedgerRow::RESTORED ? "on the lost servers" : "in the lost region";
+      const std::string where = reason == LedgerRow::RESTORED || is_doubtful ? "on the lost servers"
+                                                                             : "in the lost region";
       return drop(reason, "the run may have started " + where + ", so it was not started here");
     }
     if (is_superseded(reason) && is_scheduled(run))

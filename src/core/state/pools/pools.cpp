@@ -45,6 +45,8 @@ Result<Verdict> may_take_slot(const store::Reader& reader, const store::JobDefin
                               const store::JobState& state, const store::OpenGroup& run,
                               const store::Target& target, Instant now) {
   StartRequest request = slot_request(run, target, now);
+  request.open_run = &run;
+  request.target = &target;
   DK_ASSIGN(request.was_passed, was_run_passed(reader, definition, run));
   DK_ASSIGN(auto facts, read_start_facts(reader, definition, state, request));
   if (!target.pool().empty()) {

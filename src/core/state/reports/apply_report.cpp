@@ -139,8 +139,7 @@ Result<Outcome> record_reporter(Txn& txn, const store::ReportRunsCommand& report
   if (!was_complete) note_report_gaps(report, &reports);
   txn.put(kRunReportsKey, reports);
   if (was_complete || !reports.is_complete()) return accept(answer);
-  DK_ASSIGN(const auto owing, list_owing_jobs(txn.batch()));
-  for (const std::uint64_t uid : owing) DK_TRY(OwedList::edit_later(txn, uid, clear_unreported));
+  DK_TRY(resolve_all_doubt(txn, model::get_time(report.now())));
   return accept(answer);
 }
 
@@ -204,7 +203,9 @@ Result<Outcome> apply_report_runs(Txn& txn, const store::ReportRunsCommand& comm
 Result<void> expect_run_reports(Txn& txn, const store::Recovery& recovery) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kRunReportsVersion) return {};
-  DK_ASSIGN(Instant since, find_decided_time(txn.batch(), version, model::get_time(recovery.at())));
+  DK_ASSIGN(const Instant decided_until,
+            find_decided_time(txn.batch(), version, model::get_time(recovery.at())));
+  Instant since = decided_until;
   DK_TRY(scan_prefix<store::OpenGroup>(txn.batch(), "g/", [&](auto, const store::OpenGroup& run) {
     since = std::min(since, Instant::from_unix_nanos(run.group()));
     return true;
@@ -216,6 +217,7 @@ Result<void> expect_run_reports(Txn& txn, const store::Recovery& recovery) {
     reports.set_covers_from_ns(from.unix_nanos());
     DK_ASSIGN(const auto earlier, txn.read<store::RunReports>(kRunReportsKey));
     *reports.mutable_backfills() = earlier.backfills();
+    DK_TRY(record_lost_history(txn, recovery, decided_until, from));
   }
   txn.put(kRunReportsKey, reports);
   txn.batch().erase_range(kReportedNodeRows, store::keys::end_of(kReportedNodeRows));

@@ -1,6 +1,7 @@
 #include "core/state/reports/journal_report.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/state/reports/report_filter.h"
@@ -76,7 +77,88 @@ Result<bool> is_recorded_under_other_name(const store::Reader& reader, const mod
   });
 }
 
+// A little below what a node remembers (node::EndedRuns), since canceled attempts count there too.
+constexpr std::size_t kFullJournalRuns = 30'000;
+// Between the clocks of a node and of the lost leader.
+constexpr Duration kJournalClockMargin = seconds(5);
+
+bool is_of_lost_history(const LostHistory& lost, const model::KnownRun& run) {
+  const Instant launched_at = Instant::from_unix_nanos(run.key.group);
+  return launched_at <= std::max(lost.until, lost.recovered_at) &&
+         (run.finished_at.is_zero() || run.finished_at > lost.since - kJournalClockMargin);
+}
+
+// Whether the list of owed work reflects the attempt.
+Result<bool> is_taken_in(const store::Reader& reader, const store::JobState& job,
+                         const model::KnownRun& run, const std::string& node) {
+  using Cause = model::RunOrigin::Cause;
+  const Cause cause = run.origin.cause;
+  const bool has_root = run.origin.root_uid != 0;
+  const bool is_manual = cause == Cause::Manual || cause == Cause::ManualWithInputs;
+  const bool has_time = !run.scheduled_at.is_zero();
+  if (is_manual && !has_time && !has_root) return true;
+  // A journal does not show which steps a backfill or a replay included.
+  if ((is_manual || cause == Cause::Backfill) && (has_root || !job.dependent_jobs().empty()))
+    return false;
+  if (has_root) {
+    DK_ASSIGN(const bool is_known, has_run(reader, run.origin.root_uid, run.origin.root_group));
+    if (!is_known) return false;
+  } else if (cause == Cause::Schedule && run.key.attempt == 1) {
+    DK_ASSIGN(const bool is_new, is_new_launch(reader, launch_in_journal(run, job.name())));
+    if (!is_new) return true;
+  }
+  DK_ASSIGN(const auto attempts, read_attempts(reader, run.key.uid, run.key.group));
+  DK_ASSIGN(const auto open,
+            read_message<store::OpenGroup>(reader, store::keys::group(run.key.uid, run.key.group)));
+  const auto is_same = [&](const auto& one) {
+    return one.attempt() == run.key.attempt &&
+           (one.node() == node ||
+            (one.has_started_at() && model::get_time(one.started_at()) == run.started_at));
+  };
+  return std::ranges::any_of(attempts, is_same) || std::ranges::any_of(open.targets(), is_same);
+}
+
 }  // namespace
+
+std::optional<store::RecordJournalsCommand::Journal> describe_journal(
+    const LostHistory& lost, const RunTarget& node, const std::vector<model::KnownRun>& runs) {
+  Instant last_launch;
+  bool reaches_back = runs.size() < kFullJournalRuns;
+  for (const model::KnownRun& run : runs) {
+    const Instant launched_at = Instant::from_unix_nanos(run.key.group);
+    if (launched_at <= lost.recovered_at) last_launch = std::max(last_launch, launched_at);
+    reaches_back |= !run.finished_at.is_zero() && run.finished_at <= lost.since;
+  }
+  if (!reaches_back) return std::nullopt;
+  store::RecordJournalsCommand::Journal journal;
+  journal.set_node(node.node);
+  journal.set_id(node.journal);
+  if (!last_launch.is_zero()) model::set_time(journal.mutable_last_launch(), last_launch);
+  return journal;
+}
+
+Result<std::optional<store::RecordJournalsCommand::Journal>> describe_reported_journal(
+    const store::Reader& reader, const RunTarget& node, const std::vector<model::KnownRun>& runs) {
+  DK_ASSIGN(auto lost, find_lost_history(reader));
+  DK_ASSIGN(const auto unreported,
+            find_message<store::RosterNode>(reader, unreported_key(node.node, node.journal)));
+  if (!lost || !unreported) return std::nullopt;
+  if (unreported->has_until()) lost->since = Instant::from_unix(0);
+  auto journal = describe_journal(*lost, node, runs);
+  if (!journal) return std::nullopt;
+  std::set<std::uint64_t> unclear;
+  for (const model::KnownRun& run : runs) {
+    const std::uint64_t root = run.origin.root_uid != 0 ? run.origin.root_uid : run.key.uid;
+    if (!is_of_lost_history(*lost, run) || unclear.contains(root)) continue;
+    DK_ASSIGN(const auto job,
+              find_message<store::JobState>(reader, store::keys::state(run.key.uid)));
+    if (!job || checksum64(job->name()) != run.job) continue;
+    DK_ASSIGN(const bool is_clear, is_taken_in(reader, *job, run, node.node));
+    if (!is_clear) unclear.insert(root);
+  }
+  journal->mutable_unclear_jobs()->Assign(unclear.begin(), unclear.end());
+  return journal;
+}
 
 Result<std::vector<store::ReportRunsCommand>> plan_journal_report(
     const store::Reader& reader, const std::string& node, const std::vector<model::KnownRun>& runs,

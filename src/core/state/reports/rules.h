@@ -19,6 +19,19 @@ Result<void> prepare_report_runs(const PrepareContext& context, store::ReportRun
 Result<Outcome> apply_report_runs(Txn& txn, const store::ReportRunsCommand& command);
 Result<void> expect_run_reports(Txn& txn, const store::Recovery& recovery);
 
+// apply_lost_history.cpp
+Result<Outcome> apply_update_roster(Txn& txn, const store::UpdateRosterCommand& command);
+// The times are `since` and `earlier_until` of store::LostHistory.
+Result<void> record_lost_history(Txn& txn, const store::Recovery& recovery, Instant decided_until,
+                                 Instant earlier_until);
+Result<Outcome> apply_record_journals(Txn& txn, const store::RecordJournalsCommand& command);
+
+// apply_resolution.cpp
+// Call it when a report may have ended the doubt about any job's work.
+Result<void> resolve_all_doubt(Txn& txn, Instant now);
+Result<void> resolve_finished_pipeline(Txn& txn, const store::JobState& root,
+                                       store::PipelineRun* run, bool is_correction);
+
 // apply_backfills.cpp
 Result<void> record_reported_backfill(Txn& txn, const store::ReportRunsCommand& report,
                                       const store::ReportedBackfill& reported);

@@ -5,6 +5,7 @@
 #include "core/state/reports/settled_work.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/no_start.h"
+#include "core/state/start/doubt.h"
 #include "core/state/subject_builder.h"
 
 namespace dkron::state {
@@ -56,10 +57,18 @@ Subject reports_subject() {
       command_row<apply_settle_times>(
           Kind::SettleTimes, "SettleTimes", kRunReportsVersion, Origin::Cluster,
           [](auto&, auto&) { return "times that may have run recorded as decided"; }),
+      command_row<apply_update_roster>(Kind::UpdateRoster, "UpdateRoster", kLostHistoryVersion,
+                                       Origin::Cluster,
+                                       [](auto&, auto&) { return "tags of nodes recorded"; }),
+      command_row<apply_record_journals>(
+          Kind::RecordJournals, "RecordJournals", kLostHistoryVersion, Origin::Cluster,
+          [](auto&, auto&) { return "journals of nodes recorded as reported"; }),
   };
   subject.rows = {
       {.prefix = kRunReportsKey, .restore = Restore::NotArchived},
       {.prefix = kReportedNodeRows, .restore = Restore::NotArchived},
+      {.prefix = kRosterRows, .restore = Restore::NotArchived},
+      {.prefix = kUnreportedRows, .restore = Restore::NotArchived},
       {.prefix = kReportedTimeRows, .is_readable = is_reported_time_row, .owner = Owner::Job},
       {.prefix = kLedgerNotesRows,
        .is_readable = is_row_of<store::LedgerNotes, kLedgerNotesRows.size() + 8>,
@@ -71,6 +80,7 @@ Subject reports_subject() {
   subject.hooks = {.run_recalled = find_settled_work,
                    .run_closed = note_lost_run,
                    .times_recorded = note_lost_record,
+                   .pipeline_finished = resolve_finished_pipeline,
                    .cluster_recovered = expect_run_reports};
   subject.check_job = check_reported_times;
   return subject;

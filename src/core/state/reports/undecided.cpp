@@ -8,6 +8,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/machine.h"
 #include "core/state/runs/ledger_notes.h"
+#include "core/state/start/doubt.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -23,6 +24,7 @@ struct UndecidedSearch {
   const std::map<Instant, Work>& work;
   const store::LedgerNotes& notes;
   std::optional<Instant> reports_start;
+  std::optional<Instant> journals_start;
 
   void add_if_undecided(Instant time, UndecidedRange* range) const {
     const auto known = work.find(time);
@@ -58,8 +60,10 @@ struct UndecidedSearch {
       if (at->second == Work::Started) ++started;
       if (at->second == Work::Unknown) add_if_undecided(at->first, &range);
     }
-    const bool is_unreported = row.reason() == store::LedgerRow::FAILOVER && row.group() == 0 &&
-                               reports_start && first > *reports_start;
+    const bool is_unreported =
+        row.group() == 0 &&
+        ((row.reason() == store::LedgerRow::FAILOVER && reports_start && first > *reports_start) ||
+         (journals_start && first > *journals_start));
     if (work_of(row) == Work::NotStarted || is_unreported) return range;
     const bool is_inside = from <= first && last <= to;
     if (!is_inside || started > 0 || !notes.dismissals().empty()) {
@@ -82,7 +86,13 @@ Result<std::vector<UndecidedRange>> list_undecided(const store::Reader& reader,
   DK_ASSIGN(const auto notes, read_ledger_notes(reader, job.uid));
   const auto schedule = model::parse_schedule(job, server_zone);
   DK_ASSIGN(const auto reports_start, find_reports_start(reader, job.uid));
-  const UndecidedSearch search{from, to, schedule, work, notes, reports_start};
+  UndecidedSearch search{from, to, schedule, work, notes, reports_start, std::nullopt};
+  DK_ASSIGN(const auto lost, find_lost_history(reader));
+  if (lost) {
+    DK_ASSIGN(const auto definition,
+              read_message<store::JobDefinition>(reader, store::keys::definition(job.name)));
+    DK_ASSIGN(search.journals_start, find_journals_start(reader, *lost, job.uid, definition));
+  }
   DK_TRY(scan_prefix<store::LedgerRow>(
       reader, store::keys::ledger_of(job.uid), [&](auto, const store::LedgerRow& row) {
         const auto range = work_of(row) == Work::Started ? UndecidedRange() : search.check_row(row);

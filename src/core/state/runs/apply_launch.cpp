@@ -8,6 +8,7 @@
 
 #include "core/state/cluster/rules.h"
 #include "core/state/index/rules.h"
+#include "core/state/runs/doubtful_attempts.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/runs/start_run.h"
@@ -120,6 +121,20 @@ Result<void> place_retry(Txn& txn, const store::RetryCommand& command, const Tak
   }
   target->set_attempt(command.attempt());
   return skip_used_attempts(txn, group, target);
+}
+
+// The retry gets no execution, which could hide the one that a node may yet report. The run counts
+// it as lost, so that its work is owed as "may have run".
+Result<Outcome> withhold_retry(Txn& txn, const store::RetryCommand& command, FoundJob* job,
+                               store::OpenGroup* run, store::Target* target) {
+  DK_ASSERT(target->phase() == store::Target::RETRY_PENDING);
+  target->set_phase(store::Target::FINAL);
+  target->clear_retry_at();
+  run->set_lost_attempts(run->lost_attempts() + 1);
+  txn.publish(WaitEnded{run->uid(), run->group(), target->node(), is_complete(*run)});
+  DK_TRY(set_end_time(txn, get_time(command.now())));
+  DK_TRY_RULE(keep_or_complete(txn, job->definition, *run, &job->state));
+  return accept_launch(LedgerRow::FAILOVER, command.group());
 }
 
 }  // namespace
@@ -293,9 +308,19 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
   DK_ASSIGN(auto found, txn.find_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = *found;
-  const StartRequest request{RunKind::Retry, get_time(command.now()), get_time(command.now())};
+  StartRequest request{RunKind::Retry, get_time(command.now()), get_time(command.now())};
+  auto& targets = *group->mutable_targets();
+  const auto pending = std::ranges::find(targets, command.node(), &store::Target::node);
+  if (pending != targets.end() && !command.is_move() && is_to_begin(*pending, command)) {
+    request.open_run = &*group;
+    request.target = &*pending;
+    DK_ASSIGN(request.startable_at,
+              find_retry_chance(txn.batch(), definition, *group, *pending, request.now));
+  }
   DK_ASSIGN(const auto facts, read_start_facts(txn.batch(), definition, state, request));
   const Verdict verdict = may_start(facts, request);
+  if (verdict.action == Verdict::Action::Skip)
+    return withhold_retry(txn, command, &*found, &*group, &*pending);
   if (!verdict.starts()) return refusal_of(verdict, request.kind, state);
   const bool awaits_node =
       command.is_move() && command.others().empty() && facts.version >= kNodeWindowVersion;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/cluster/run_reports.h"
+#include "core/state/start/doubt.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -63,6 +64,20 @@ Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, s
   return std::optional(
       std::max({Instant::from_unix_nanos(reports.covers_from_ns()),
                 model::get_time(restore.decided_until()), model::get_time(notes.copied_at())}));
+}
+
+Result<std::optional<Instant>> find_journals_start(const store::Reader& reader,
+                                                   const LostHistory& lost, std::uint64_t uid,
+                                                   const store::JobDefinition& job) {
+  DK_ASSIGN(const Instant doubt_end,
+            find_doubt_end(reader, lost, job, {.root_uid = uid, .needs_results = true}));
+  DK_ASSIGN(const auto notes, read_ledger_notes(reader, uid));
+  if (doubt_end >= lost.until || notes.reported_times() >= kReportedTimesLimit) return std::nullopt;
+  DK_ASSIGN(const auto restore, read_restore(reader));
+  if (restore.id() != 0) return std::nullopt;  // What it loses is not known yet.
+  return std::optional(
+      std::max({doubt_end, lost.earlier_until, model::get_time(restore.decided_until()),
+                model::get_time(notes.copied_at())}));
 }
 
 Result<void> note_uncertain_times(Txn& txn, std::uint64_t uid, const store::Time& first) {

@@ -19,6 +19,7 @@
 namespace dkron::state {
 
 class Txn;
+struct LostHistory;
 
 inline constexpr std::string_view kReportedTimeRows = "y/l/";
 inline constexpr std::string_view kLedgerNotesRows = "y/d/";
@@ -46,6 +47,12 @@ Result<Instant> find_lost_history_end(const store::Reader& reader);
 // The time after which the old servers of the last recovery have launched nothing for the job that
 // they have not reported. Nullopt unless that is certain.
 Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, std::uint64_t uid);
+
+// The same by the journals of the nodes that could have run `job`, which is the root `uid` or one
+// of its steps.
+Result<std::optional<Instant>> find_journals_start(const store::Reader& reader,
+                                                   const LostHistory& lost, std::uint64_t uid,
+                                                   const store::JobDefinition& job);
 
 // Records that scheduled times of the job from `first` on may have run.
 Result<void> note_uncertain_times(Txn& txn, std::uint64_t uid, const store::Time& first);

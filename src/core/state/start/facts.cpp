@@ -4,6 +4,7 @@
 
 #include "core/state/cluster/outages.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/start/doubt.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -36,7 +37,38 @@ std::uint64_t first_free_ticket(const Rivals& rivals, std::uint64_t ticket) {
   return ticket;
 }
 
+// The first moment at which any leader could have started the run.
+std::optional<Instant> first_chance_of(const StartRequest& request) {
+  if (request.waiting_since) return request.waiting_since;
+  const bool has_time = request.kind == RunKind::Scheduled || request.kind == RunKind::Queued;
+  return has_time ? request.time : request.startable_at;
+}
+
+Result<void> add_doubt(const store::Reader& reader, const store::SchedulerState& scheduler,
+                       const store::JobDefinition& definition, const StartRequest& request,
+                       StartFacts* facts) {
+  DK_ASSIGN(const auto lost, find_lost_history(reader, scheduler, request.now));
+  const auto first_chance = first_chance_of(request);
+  if (!lost || !first_chance || *first_chance > lost->until) return {};
+  const DoubtScope scope{
+      .root_uid = request.open_run != nullptr ? request.open_run->root().uid() : 0,
+      .run = request.open_run,
+      .target = request.target};
+  DK_ASSIGN(facts->doubtful_until, find_doubt_end(reader, *lost, definition, scope));
+  facts->recovered_at = lost->recovered_at;
+  return {};
+}
+
 }  // namespace
+
+// A wait for a slot that began after the recovery is that of a launch which was not in doubt.
+bool is_in_doubt(const StartFacts& facts, const StartRequest& request) {
+  if (request.is_unreported) return true;
+  if (facts.doubtful_until.is_zero()) return false;
+  if (request.waiting_since && *request.waiting_since > facts.recovered_at) return false;
+  const auto first_chance = first_chance_of(request);
+  return first_chance && *first_chance <= facts.doubtful_until;
+}
 
 SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now) {
   SchedulerFacts facts{.is_paused = scheduler.has_pause(),
@@ -60,6 +92,7 @@ Result<StartFacts> read_start_facts(const store::Reader& reader,
   DK_ASSIGN(const auto& scheduler, read_scheduler(reader));
   StartFacts facts{cluster_version_of(cluster), facts_of(scheduler, request.now),
                    facts_of(definition, state)};
+  if (scheduler.has_lost()) DK_TRY(add_doubt(reader, scheduler, definition, request, &facts));
   if (excuses_wait(facts, request)) {
     add_pauses(scheduler, &facts);
     DK_TRY(add_outages(reader, &facts));

@@ -52,7 +52,7 @@ struct StartRequest {
   Withdrawal withdrawal = Withdrawal::None;
   bool is_awaited = false;     // A regular run is queued behind this backfill run.
   bool is_recalled = false;    // The servers that a recovery lost had launched it.
-  bool is_unreported = false;  // A lost region may have launched this step.
+  bool is_unreported = false;  // They may have launched this step; see pipelines/lost_region.h.
   bool was_passed = false;     // The lost servers had launched a step that waits for this one.
   bool ignores_rivals = false;
   bool is_catching_up = false;          // It would rather wait for a rival than be skipped.
@@ -63,6 +63,11 @@ struct StartRequest {
   bool is_behind_earlier_run = false;   // An earlier pipeline run must pass this step first.
   NeedsState needs = NeedsState::Met;
   bool has_awaited_needs = false;  // It is a waiting time that has not got its turn.
+  // For a run without a scheduled time: from when on lost servers could have started it, if at all.
+  std::optional<Instant> startable_at{};
+  // For a further attempt, or one that waits for a slot. They must outlive the request.
+  const store::OpenGroup* open_run = nullptr;
+  const store::Target* target = nullptr;
 };
 
 // A time in which nothing could start. It has no end while it lasts.
@@ -90,7 +95,12 @@ struct StartFacts {
   bool is_pool_paused = false;  // Set by whoever asks for a run that waits for a slot.
   // Pauses and outages, which may overlap. Only needed if excuses_wait().
   std::vector<Standstill> standstills{};
+  Instant doubtful_until{};  // See find_doubt_end(). Only read if the request can be that old.
+  Instant recovered_at{};    // Set with it.
 };
+
+// Whether lost servers may have started the run; see doubt.h.
+bool is_in_doubt(const StartFacts& facts, const StartRequest& request);
 
 // Whether only pauses and outages count against the deadline of the run.
 bool excuses_wait(const StartFacts& facts, const StartRequest& request);

@@ -8,6 +8,7 @@
 #include <array>
 
 #include "core/state/reasons.h"
+#include "core/state/start/doubt.h"
 #include "lib/base/assert.h"
 
 namespace dkron::state {
@@ -35,6 +36,7 @@ constexpr Cell kQueue10{Action::Queue, kStartRulesVersion};
 constexpr Cell kSkip10{Action::Skip, kStartRulesVersion};
 constexpr Cell kDeny10{Action::Refuse, kStartRulesVersion};
 constexpr Cell kSkip11{Action::Skip, kUnreportedStepsVersion};
+constexpr Cell kSkip12{Action::Skip, kLostHistoryVersion};
 
 struct Obstacle {
   bool (*applies)(const StartFacts& facts, const StartRequest& run);
@@ -65,10 +67,6 @@ bool was_launched_by_lost_servers(const StartFacts& facts, const StartRequest& r
 bool is_in_recovery_pause(const StartFacts& facts, const StartRequest& run) {
   const auto& since = facts.scheduler.recovery_pause_since;
   return since && (run.kind != RunKind::Manual || run.time < *since);
-}
-
-bool is_step_of_lost_region(const StartFacts&, const StartRequest& run) {
-  return run.is_unreported;
 }
 
 bool is_passed_step(const StartFacts&, const StartRequest& run) {
@@ -243,9 +241,9 @@ constexpr std::array kObstacles{
     Obstacle{is_in_recovery_pause, LedgerRow::PAUSED, "the scheduler is paused", kResume,
         {kDeny,    kWait9,  kWait9,   kGo,     kGo,     kWait9,  kWait,   kWait9},
         {kWait,    kWait,   kWait,    kWait,   kWait}},
-    Obstacle{is_step_of_lost_region, LedgerRow::FAILOVER, "it may have run in the lost region", "",
-        {kGo,      kGo,     kSkip11,  kGo,     kGo,     kGo,     kGo,     kSkip11},
-        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_in_doubt, LedgerRow::FAILOVER, "it may have run on the lost servers", "",
+        {kSkip12,  kSkip12, kSkip11,  kGo,     kGo,     kSkip12, kGo,     kSkip11},
+        {kSkip12,  kSkip12, kSkip12,  kSkip12, kSkip12}},
     Obstacle{is_passed_step, LedgerRow::RESTORED, "a later step ran before a recovery", "",
         {kGo,      kGo,     kSkip11,  kGo,     kGo,     kGo,     kGo,     kSkip11},
         {kSkip11,  kSkip11, kSkip11,  kSkip11, kSkip11}},

@@ -37,6 +37,10 @@ const std::map<std::string, Arrange> kSituations = {
     {"takeover", [](auto& facts, auto&) { facts.scheduler.takeover_until = kDue; }},
     {"recalled time", [](auto& facts, auto&) { facts.job.recalled_until = kDue; }},
     {"recalled run", [](auto&, auto& run) { run.is_recalled = true; }},
+    {"doubt",
+     [](auto& facts, auto& run) {
+       run.startable_at = facts.doubtful_until = facts.recovered_at = kDue;
+     }},
     {"recovery pause", [](auto& facts, auto&) { facts.scheduler = {true, kDue + seconds(1)}; }},
     {"canceled", [](auto&, auto& run) { run.withdrawal = Withdrawal::BackfillCanceled; }},
     {"replaced", [](auto&, auto& run) { run.withdrawal = Withdrawal::Replaced; }},
@@ -131,6 +135,7 @@ TEST(StartPolicy, has_these_cells_now_and_at_cluster_version_9) {
       {"takeover", {".S...... SSS.S", ""}},
       {"recalled time", {"SS...... .....", ""}},
       {"recalled run", {"SSS....S .....", ""}},
+      {"doubt", {"SSS..S.S SSSSS", "........ ....."}},
       {"recovery pause", {"RWW..WWW WWWWW", ""}},
       {"canceled", {".......S .....", ""}},
       {"replaced", {"........ SS...", ""}},
@@ -247,6 +252,7 @@ TEST(StartPolicy, does_what_the_manual_says_about_holds_pauses_and_waiting_runs)
       {"Waiting runs", "The scheduler is paused", "`--missed=skip` skips the scheduled ones",
        "skipping resume", "???????? S...."},
       {"Waiting runs", "The pool is paused", "It keeps waiting", "pool pause", "???????? WWWWW"},
+      {"Waiting runs", "A recovery", "unless it [may have started]", "doubt", "???????? SSSSS"},
       {"Waiting runs", "A recovery", "After the takeover by a standby, only retries do", "takeover",
        "???????? SSS.S"}};
   for (const Statement& statement : statements) {

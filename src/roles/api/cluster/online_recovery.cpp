@@ -14,17 +14,27 @@ namespace {
 
 using recover::Coordinator;
 
+Result<recover::PlanOptions> read_plan_options(const boost::json::object& fields) {
+  DK_ASSIGN(const auto ignore_backup, read_bool_field(fields, "ignore_backup"));
+  DK_ASSIGN(const auto stated, read_text_field(fields, "stopped_at"));
+  const auto stopped_at = parse_rfc3339(stated);
+  if (fields.contains("stopped_at") && !stopped_at)
+    return invalid("stopped_at must be an RFC 3339 time, such as 2027-01-04T09:30:00Z");
+  return recover::PlanOptions{.up_to = std::nullopt,
+                              .ignore_backup = ignore_backup.value_or(false),
+                              .stopped_at = stopped_at.value_or(Instant())};
+}
+
 Result<Coordinator::Confirmation> read_confirmation(const Exchange& exchange) {
   DK_TRY(check_no_parameters(exchange));
-  const auto fields = read_fields(exchange, {"id", "paused", "ignore_backup"});
+  const auto fields = read_fields(exchange, {"id", "paused", "ignore_backup", "stopped_at"});
   if (!fields) return fail(fields.error());
   auto id = read_text_field(*fields, "id");
   if (!id) return fail(id.error());
   DK_ASSIGN(const auto is_paused, read_bool_field(*fields, "paused"));
-  DK_ASSIGN(const auto ignore_backup, read_bool_field(*fields, "ignore_backup"));
+  DK_ASSIGN(const auto options, read_plan_options(*fields));
   return Coordinator::Confirmation{std::move(*id), is_paused,
-                                   state::caller_text(caller_of(exchange)),
-                                   ignore_backup.value_or(false)};
+                                   state::caller_text(caller_of(exchange)), options};
 }
 
 Result<std::vector<std::string>> read_object_ids(const boost::json::object& fields) {
@@ -53,10 +63,10 @@ Coordinator::OnServer respond_with_server(const ExchangePtr& exchange) {
 }
 
 Reply post_plan(Coordinator& coordinator, const ExchangePtr& exchange) {
-  DK_ASSIGN(const auto fields, read_fields(*exchange, {"ignore_backup"}));
-  DK_ASSIGN(const auto ignore_backup, read_bool_field(fields, "ignore_backup"));
+  DK_ASSIGN(const auto fields, read_fields(*exchange, {"ignore_backup", "stopped_at"}));
+  DK_ASSIGN(const auto options, read_plan_options(fields));
   exchange->audit().set_changed(false);
-  coordinator.plan(ignore_backup.value_or(false), respond_with_plan(exchange));
+  coordinator.plan(options, respond_with_plan(exchange));
   return Response::later();
 }
 

@@ -8,6 +8,7 @@
 
 #include "core/runner/due_jobs.h"
 #include "core/state/cluster/run_reports.h"
+#include "core/state/start/doubt.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
@@ -138,8 +139,9 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
            (run.kind == "queued run" &&
             std::ranges::binary_search(due_jobs, run.job, {}, &runner::DueJob::name));
   });
+  DK_ASSIGN(const auto lost, state::find_lost_history(*reader));
   SchedulerStatus status{std::move(pause), std::move(due_jobs), awaits_reports, std::move(pending),
-                         lacks_reports};
+                         lacks_reports && !lost};
   if (lacks_reports && !awaits_reports) {
     DK_ASSIGN(status.running_jobs, list_running_jobs(*reader, grant));
   }

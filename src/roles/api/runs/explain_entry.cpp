@@ -112,7 +112,7 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
   if (is_uncertain(entry)) {
     return std::string(
                row.reason() == LedgerRow::FAILOVER
-                   ? "It may have run in the lost region, or on servers that are now fenced."
+                   ? "It may have run on servers that a recovery or a takeover has replaced."
                    : "It may have run before the cluster was restored or recovered with "
                      "data from before that time.") +
            (advice ? " It is not started again unless you backfill it or run the job." : "");

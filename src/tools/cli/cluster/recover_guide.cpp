@@ -6,6 +6,7 @@
 
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/time_text.h"
 
@@ -54,10 +55,24 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
                              const Flags& flags) {
   recover::PlanOptions options;
   options.ignore_backup = flags.is_on("ignore-backup");
+  DK_ASSIGN(options.stopped_at, read_stop_time(flags));
   auto plan = recover::make_plan(reports, options, system_clock().wall());
   if (!plan) return plan;
   print_line("\n" + with_shown_times(describe(*plan, file, directories)));
   if (auto lost = check_lost(*plan, plan->overruled_epoch, flags); !lost) return fail(lost.error());
+  while (options.stopped_at.is_zero() &&
+         std::ranges::any_of(plan->outlook.due_jobs, &runner::DueJob::may_have_run)) {
+    options.stopped_at = ask_stop_time();
+    if (options.stopped_at.is_zero()) break;
+    auto narrower = recover::make_plan(reports, options, system_clock().wall());
+    if (narrower) {
+      plan = std::move(narrower);
+      print_line("\n" + with_shown_times(describe(*plan, file, directories)));
+    } else {
+      print_line("  " + narrower.error().message);
+      options.stopped_at = {};
+    }
+  }
   if (plan->forced.empty() ||
       !says_yes("Discard the entries that are not known to be committed?")) {
     return plan;
@@ -82,6 +97,26 @@ Result<Reply> carry_out(const recover::Plan& plan, const Path& data,
 }
 
 }  // namespace
+
+Result<Instant> read_stop_time(const Flags& flags) {
+  if (!flags.has("stopped-at")) return Instant();
+  auto time = read_time_argument(flags.get("stopped-at", recover_options()));
+  if (!time) time.error().message.insert(0, "--stopped-at: ");
+  return time;
+}
+
+Instant ask_stop_time() {
+  print_line(
+      "Work that was due after the lost servers had stopped cannot have run. If you are sure of\n"
+      "that time, enter it, such as 2027-01-04T09:30:00Z or -15m.");
+  for (;;) {
+    const std::string answer = ask("When did they stop? (press Enter if you do not know):");
+    if (answer.empty()) return {};
+    const auto time = read_time_argument(answer);
+    if (time) return *time;
+    print_line("  " + time.error().message);
+  }
+}
 
 bool says_yes(const std::string& question) {
   while (std::cin) {

@@ -16,8 +16,8 @@ constexpr Option kOnlineAddress{"api-addr", Type::String, "",
                                 "Recover running servers, through the HTTP API of any survivor"};
 constexpr Option kOnlineDryRun{"dry-run", Type::Bool, "", "Show the plan, and change nothing"};
 constexpr Option kOnlineYes{"yes", Type::Bool, "", "Apply the plan without asking"};
-constexpr std::array kOnlineOptions{kOnlineAddress, kDataDir,      kOnlineDryRun,
-                                    kRecoverPaused, kIgnoreBackup, kOnlineYes};
+constexpr std::array kOnlineOptions{kOnlineAddress, kDataDir,   kOnlineDryRun, kRecoverPaused,
+                                    kIgnoreBackup,  kStoppedAt, kOnlineYes};
 
 // Each survivor verifies the checksums of its whole state first.
 constexpr Duration kPlanTimeout = minutes(3);
@@ -34,14 +34,16 @@ std::string last_error_of(const ApiClient& client) {
   return text_of(object_in(client.ask("GET", "/v1/recovery", {}, kPollTimeout)), "last_error");
 }
 
-std::string with_backup_choice(json::object body, const Flags& flags) {
+std::string with_plan_options(json::object body, const Flags& flags, const std::string& stop_time) {
   body["ignore_backup"] = flags.is_on("ignore-backup");
+  if (!stop_time.empty()) body["stopped_at"] = stop_time;
   return json::serialize(body);
 }
 
-Result<json::object> request_plan(const ApiClient& client, const Flags& flags) {
-  auto plan = client.call("POST", "/v1/recovery/plan", with_backup_choice({}, flags), kPlanTimeout)
-                  .and_then(parse);
+Result<json::object> request_plan(const ApiClient& client, const Flags& flags, Instant stopped_at) {
+  const std::string body =
+      with_plan_options({}, flags, stopped_at.is_zero() ? "" : format_rfc3339(stopped_at));
+  auto plan = client.call("POST", "/v1/recovery/plan", body, kPlanTimeout).and_then(parse);
   if (!plan) return failed(plan.error());
   if (!plan->is_object() || !plan->get_object().contains("chosen") ||
       !plan->at("chosen").is_object())
@@ -54,12 +56,33 @@ bool is_takeover(const json::object& plan) {
   return outlook != nullptr && outlook->is_object() && outlook->get_object().contains("takeover");
 }
 
+bool has_doubtful_times(const json::object& plan) {
+  const json::value* outlook = plan.if_contains("outlook");
+  return outlook != nullptr && outlook->is_object() &&
+         std::ranges::any_of(array_in(outlook->get_object(), "due_jobs"), [](const auto& job) {
+           return job.is_object() && is_true(job.get_object(), "may_have_run");
+         });
+}
+
+// Replaces the plan if the operator knows when the lost servers stopped.
+void offer_stop_time(const ApiClient& client, const Flags& flags, json::object* plan) {
+  while (!plan->contains("stopped_at") && has_doubtful_times(*plan)) {
+    const Instant stopped_at = ask_stop_time();
+    if (stopped_at.is_zero()) return;
+    auto narrower = request_plan(client, flags, stopped_at);
+    print_line(narrower ? "\n" + with_shown_times(text_of(*narrower, "text"))
+                        : "  " + narrower.error().message);
+    if (narrower) *plan = std::move(*narrower);
+  }
+}
+
 Result<void> apply_online(const ApiClient& client, const json::object& plan, bool is_paused,
                           const Flags& flags) {
   const std::string chosen = text_of(plan.at("chosen").get_object(), "node");
   const auto accepted =
       client.call("POST", "/v1/recovery/apply?by=" + net::encode_query(recover::operator_name()),
-                  with_backup_choice({{"id", text_of(plan, "id")}, {"paused", is_paused}}, flags),
+                  with_plan_options({{"id", text_of(plan, "id")}, {"paused", is_paused}}, flags,
+                                    text_of(plan, "stopped_at")),
                   kPlanTimeout);
   if (!accepted) return failed(accepted.error());
   print_line("Recovering from " + chosen + "...");
@@ -118,7 +141,8 @@ Result<std::string> wait_for_leader(const ApiClient& client, bool accepts_witnes
 
 Result<Reply> recover_online(const Flags& flags) {
   const ApiClient servers = client_of(flags);
-  const auto plan = request_plan(servers, flags);
+  DK_ASSIGN(const Instant stopped_at, read_stop_time(flags));
+  auto plan = request_plan(servers, flags, stopped_at);
   if (!plan) return fail(plan.error());
   // Which of several servers responds is chance, and must not decide that a recovery is undone.
   if (servers.base_urls().size() > 1 && text_of(*plan, "overruled_epoch") != "0") {
@@ -128,15 +152,18 @@ Result<Reply> recover_online(const Flags& flags) {
   }
   const ApiClient client = servers.pinned_to(servers.base_url());
   print_line(with_shown_times(text_of(*plan, "text")));
+  const bool is_dry_run = config::read_bool(flags.get("dry-run", kOnlineOptions));
+  const bool has_yes = config::read_bool(flags.get("yes", kOnlineOptions));
+  if (!is_dry_run && !has_yes && ::isatty(STDIN_FILENO) != 0)
+    offer_stop_time(client, flags, &*plan);
   json::object result{{"applied", false}, {"plan", *plan}};
   const bool is_paused = paused_flag(flags).value_or(is_takeover(*plan));
   if (is_paused && !is_takeover(*plan))
     print_line("With --paused, none of these runs starts until you resume the scheduler.");
-  if (config::read_bool(flags.get("dry-run", kOnlineOptions)))
+  if (is_dry_run)
     return Reply{.data = result, .text = "\nThis was a dry run. Nothing was changed."};
   print_line(
       "\nThe recovery is final. Lost servers that come back with their old data are fenced.");
-  const bool has_yes = config::read_bool(flags.get("yes", kOnlineOptions));
   if (!has_yes && ::isatty(STDIN_FILENO) == 0)
     return failed(
         {ErrorCode::Canceled, "no terminal to confirm on: add --yes. Nothing was changed"});

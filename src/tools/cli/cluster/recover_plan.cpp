@@ -25,7 +25,8 @@ constexpr Option kAddress{"address", Type::String, "",
 constexpr Option kDryRun{"dry-run", Type::Bool, "",
                          "Apply the plan in a temporary directory and show the result"};
 
-constexpr std::array kPlanOptions{kOut, kUpTo, kDropUncertain, kIgnoreBackup, kForcePlan};
+constexpr std::array kPlanOptions{kOut,          kUpTo,      kDropUncertain,
+                                  kIgnoreBackup, kStoppedAt, kForcePlan};
 constexpr Option kDespite{"force", Type::Bool, "",
                           "Apply the plan even if a lost server is reachable"};
 constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite, kRecoverPaused};
@@ -35,6 +36,7 @@ Result<recover::PlanOptions> read_plan_options(const Flags& flags) {
   options.drop_uncertain = config::read_bool(flags.get("drop-uncertain", kPlanOptions));
   options.despite_quorum = config::read_bool(flags.get("force", kPlanOptions));
   options.ignore_backup = flags.is_on("ignore-backup");
+  DK_ASSIGN(options.stopped_at, read_stop_time(flags));
   if (flags.has("up-to")) {
     const std::int64_t index = config::read_int(flags.get("up-to", kPlanOptions));
     if (index < 1) return usage_error("--up-to must be a log index of 1 or higher");

@@ -26,6 +26,16 @@ inline constexpr Option kRecoverPaused{
 inline constexpr Option kIgnoreBackup{"ignore-backup", Type::Bool, "",
                                       "Take no newer changes from the continuous backup"};
 
+inline constexpr Option kStoppedAt{
+    "stopped-at", Type::String, "",
+    "Time at which the lost servers stopped. Later work then follows each job's missed-run policy\n"
+    "instead of being owed as \"may have run\". Defaults to the time of the recovery."};
+
+// Zero without the flag.
+Result<Instant> read_stop_time(const Flags& flags);
+// Asks on the terminal. Zero if the operator does not know.
+Instant ask_stop_time();
+
 inline std::optional<bool> paused_flag(const Flags& flags) {
   return flags.has("paused") ? std::optional(flags.is_on("paused")) : std::nullopt;
 }

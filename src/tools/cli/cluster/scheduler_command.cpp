@@ -62,8 +62,8 @@ std::string pending_runs_report(const json::object& response) {
   if (const auto running = strings_in(response, "running_jobs"); !running.empty())
     text +=
         "Jobs that count as running: " + joined(running) +
-        "\n  If such a run is recorded as lost, it is retried, or its failure and `finally` steps"
-        "\n  start, even if it has succeeded. A hold keeps such a step from starting.\n";
+        "\n  If such a run is recorded as lost, it may be retried, or start its failure and"
+        "\n  `finally` steps, even if it has succeeded. A hold keeps such a step from starting.\n";
   return text;
 }
 
@@ -73,10 +73,10 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
     const auto number = [job](std::string_view name) {
       return static_cast<std::uint32_t>(std::strtoul(text_of(*job, name).c_str(), nullptr, 10));
     };
-    jobs.push_back({text_of(*job, "name"),
-                    parse_rfc3339(text_of(*job, "first_due")).value_or(Instant()),
-                    number("due_count"), is_true(*job, "count_is_minimum"), number("runs"),
-                    is_true(*job, "one_off"), text_of(*job, "needs")});
+    jobs.push_back(
+        {text_of(*job, "name"), parse_rfc3339(text_of(*job, "first_due")).value_or(Instant()),
+         number("due_count"), is_true(*job, "count_is_minimum"), number("runs"),
+         is_true(*job, "one_off"), text_of(*job, "needs"), is_true(*job, "may_have_run")});
   }
   const std::string pending = pending_runs_report(response);
   if (jobs.empty()) return pending.empty() ? "No job is due.\n" : pending;

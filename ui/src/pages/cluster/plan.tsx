@@ -27,7 +27,13 @@ function Outlook({ outlook }: Pick<RecoveryPlan, 'outlook'>) {
       ) : (
         <p className="note">Unknown. To check them first, start with the scheduler paused.</p>
       )}
-      {running.length > 0 && (
+      {outlook?.hosts && (
+        <p className="note">
+          Work that may have run does not start without your consent. It is listed as owed, together with the
+          work of any agent that does not report its runs after the recovery.
+        </p>
+      )}
+      {!outlook?.hosts && running.length > 0 && (
         <p className="note">
           {running.some((job) => job.one_off) && <strong>A one-off job might run a second time. </strong>}
           The lost servers may have run these jobs already. Runs that a reachable node remembers are not
@@ -61,6 +67,8 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
   const usesBackup = !!backup?.entries;
   const takeover = plan.outlook?.takeover;
   const pending = plan.outlook?.pending ?? [];
+  const withholdsWork = !!plan.outlook?.hosts;
+  const takeoverJobs = plan.outlook?.due_jobs.filter((due) => !plan.stopped_at || due.may_have_run) ?? [];
   return (
     <>
       {undoesRecovery(plan) && (
@@ -107,7 +115,9 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
               <Moment at={usesBackup ? backup.until : (takeover?.synced_at ?? chosen.news_at)} />.
             </>
           )}{' '}
-          Changes that did not reach a survivor{usesBackup && ' or the backup'} are lost.
+          Changes that did not reach a survivor{usesBackup && ' or the backup'} are lost: the requests, such as
+          edits, manual runs and marks, from then until{' '}
+          {plan.stopped_at ? <Moment at={plan.stopped_at} /> : 'the lost servers stopped'}.
         </Fact>
         {plan.valid_until && (
           <Fact name="Valid until">
@@ -125,12 +135,17 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
         <Listing
           title={`Jobs that may have run in ${takeover.from}`}
           text="Their scheduled times up to the takeover are not launched. They are then listed as owed."
-          items={plan.outlook!.due_jobs.map((due) => due.name)}
-          total={plan.outlook!.due_total}
+          items={takeoverJobs.map((due) => due.name)}
+          total={plan.outlook!.due_total - plan.outlook!.due_jobs.length + takeoverJobs.length}
         />
       ) : (
         <Outlook outlook={plan.outlook} />
       )}
+      <Listing
+        title="Steps that may have run"
+        text="They are listed as owed if their turn came before the lost servers stopped."
+        items={(plan.outlook?.steps ?? []).filter((step) => step.may_have_run).map((step) => step.job)}
+      />
       <Listing
         title="Backfills that are canceled"
         text="What is left of them is then listed as owed."
@@ -158,15 +173,17 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
       />
       <Listing
         title="Pending runs"
-        text={`They start unless a reachable node has run them. ${describeRetryRisk(pending)}`}
+        text={`They start unless a reachable node has run them. ${withholdsWork ? '' : describeRetryRisk(pending)}`}
         items={pending.map(describePendingRun)}
       />
       <Listing
         title={`Jobs that were running ${takeover ? `in ${takeover.from}` : 'on a lost server'}`}
         text={
-          takeover
-            ? 'Those with retries might run a second time.'
-            : 'If such a run is recorded as lost, it is retried, or its failure and finally steps start.'
+          !takeover
+            ? 'If such a run is recorded as lost, it may be retried, or start its failure and finally steps.'
+            : withholdsWork
+              ? 'They count as running until lost-run-timeout, and are then owed.'
+              : 'Those with retries might run a second time.'
         }
         items={takeover?.running ?? interruptedJobs(plan)}
       />

@@ -4,7 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { post } from '../../api/client';
 import type { RecoveryPlan } from '../../api/cluster';
 import { undoesRecovery } from '../../lib/recovery';
-import { Check } from '../../parts/fields';
+import { fromInput } from '../../lib/time';
+import { Check, TextField } from '../../parts/fields';
 import { Dialog } from '../../parts/overlay';
 import { Plan } from './plan';
 import { Failure, Progress, useTransition } from './transition';
@@ -33,12 +34,37 @@ function NextSteps({ plan, isPaused }: { plan: RecoveryPlan; isPaused: boolean }
   );
 }
 
+function StopTime({ stated, onState }: { stated: string; onState: (text: string) => void }) {
+  const [text, setText] = useState(stated);
+  return (
+    <>
+      <TextField
+        label="The lost servers stopped at (UTC)"
+        type="datetime-local"
+        step="1"
+        value={text}
+        onChange={setText}
+        hint="Optional. If you are sure of this time, later work follows each job’s missed-run policy."
+      />
+      {text !== stated && (
+        <button type="button" onClick={() => onState(text)}>
+          Update the plan
+        </button>
+      )}
+    </>
+  );
+}
+
 export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
   const [ignoresBackup, setIgnoresBackup] = useState(false);
-  const options = ignoresBackup ? { ignore_backup: true } : undefined;
+  const [stopTime, setStopTime] = useState('');
+  const options = {
+    ignore_backup: ignoresBackup || undefined,
+    stopped_at: fromInput(stopTime) ?? undefined,
+  };
   // The plan must not change while the operator reads it. The server refuses one that is out of date.
   const planning = useQuery({
-    queryKey: ['recovery-plan', ignoresBackup],
+    queryKey: ['recovery-plan', options],
     queryFn: () => post<RecoveryPlan>('v1/recovery/plan', options),
     staleTime: 'static',
     refetchInterval: false,
@@ -62,6 +88,7 @@ export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
       <div className="dialog-body stack">
         {planning.isFetching && <Progress>Inspecting the surviving servers. This changes nothing.</Progress>}
         <Failure error={error} />
+        {error && stopTime && apply.isIdle && <StopTime stated={stopTime} onState={setStopTime} />}
         {plan && apply.isIdle && (
           <>
             <Plan plan={plan} />
@@ -69,6 +96,9 @@ export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
               <Check value={ignoresBackup} onChange={setIgnoresBackup}>
                 Leave out the changes from the backup
               </Check>
+            )}
+            {(stopTime || plan.outlook?.due_jobs.some((job) => job.may_have_run)) && (
+              <StopTime stated={stopTime} onState={setStopTime} />
             )}
             <Check value={isPaused} onChange={setPaused}>
               Start with the scheduler paused
