@@ -37,7 +37,7 @@ SETTINGS = {
         "dst_policy": Entry("../time-zones.md#daylight-saving-time", "`run_once_after_gap`"),
         "starts_at": Entry(),
         "expires_at": Entry(note="An expired job is not deleted."),
-        "missed_runs": Entry("../missed-runs.md", "`latest`, `60s`"),
+        "missed_runs": Entry("../missed-runs.md", "`latest`, half the period"),
         "must_succeed": Entry("../owed-work.md#say-which-times-matter", "By `missed_runs`"),
         "jitter": Entry("../schedules.md#spreading-load"),
         "only_on": Entry("../calendars.md"),

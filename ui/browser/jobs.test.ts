@@ -50,8 +50,7 @@ test('the form leaves the defaults to the server, and the description is shown',
     executor_config: { method: 'GET', url: `${server.address}/health` },
   });
   await server.call('DELETE', '/v1/jobs/plain');
-  const window = { policy: 'latest', window: '12h0m0s' };
-  expect(safe).toEqual({ ...plain, id: 'safe', name: 'safe', missed_runs: window });
+  expect(safe).toEqual({ ...plain, id: 'safe', name: 'safe' });
   await page.getByText('the job and its steps wait within the missed-run window').waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('row').getByText('Checks the shop').waitFor();

@@ -44,7 +44,8 @@ TEST(ClusterVersion, every_job_field_after_the_first_release_has_a_version) {
     const auto* field = message->field(i);
     // The leader sets these itself, and only from kSafeDefaultsVersion on.
     if (field->name() == "has_version12_defaults" || field->name() == "cluster_timezone" ||
-        field->name() == "disabled_by_file" || field->name() == "dropped_setting")
+        field->name() == "disabled_by_file" || field->name() == "dropped_setting" ||
+        field->name() == "default_window_ns")
       continue;
     const bool is_listed = std::ranges::any_of(added_job_fields(), [field](const JobField& added) {
       return added.name == field->name() || std::string(added.name) + "_ns" == field->name();

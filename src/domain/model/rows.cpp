@@ -28,6 +28,16 @@ Instant get_time(const store::Time& message) {
   return Instant::nearest(message.seconds(), message.nanos());
 }
 
+Duration stored_default_window(const Job& job) {
+  if (job.missed_runs || job.has_former_defaults) return Duration(0);
+  const Duration window = job.missed().window;
+  return window == MissedRuns::kDefaultWindow ? Duration(0) : window;
+}
+
+Duration default_window_of(const store::JobDefinition& d) {
+  return std::max(Duration(d.default_window_ns()), MissedRuns::kDefaultWindow);
+}
+
 store::JobDefinition to_definition(const Job& job) {
   store::JobDefinition d;
   d.set_uid(job.uid);
@@ -43,6 +53,7 @@ store::JobDefinition to_definition(const Job& job) {
   if (!job.expires_at.is_zero()) set_time(d.mutable_expires_at(), job.expires_at);
   if (!job.starts_at.is_zero()) set_time(d.mutable_starts_at(), job.starts_at);
   encode_settings(job, &d);
+  d.set_default_window_ns(stored_default_window(job).count());
   return d;
 }
 
@@ -75,6 +86,7 @@ void read_definition(const store::JobDefinition& d, Job* job) {
   job->expires_at = get_time(d.expires_at());
   job->starts_at = get_time(d.starts_at());
   decode_settings(d, job);
+  job->default_window = d.has_missed_runs() ? Duration(0) : default_window_of(d);
 }
 
 void read_state(const store::JobState& s, Job* job) {

@@ -17,6 +17,9 @@ void set_time(store::Time* message, Instant t);
 Instant get_time(const store::Time& message);
 
 store::JobDefinition to_definition(const Job& job);
+// A job's default missed-run window as the definition stores it, and as it applies.
+Duration stored_default_window(const Job& job);
+Duration default_window_of(const store::JobDefinition& definition);
 // The computed part that a restore takes over.
 store::JobState to_restored(const Job& job);
 // Of `parent_job` and `parents`, which exclude each other.

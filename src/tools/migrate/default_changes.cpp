@@ -43,7 +43,12 @@ void add_timing_changes(const JobPair& job, const TimeZone& server_zone, Instant
     changes->push_back({Changes, "it runs exactly once on the nights when the clocks change",
                         "to lose one night and repeat another, set dst_policy to reference"});
   }
-  if (job.before.node_window() != job.after.node_window()) {
+  if (job.after.missed().window != job.before.missed().window) {
+    changes->push_back({ChangesAll,
+                        "after an outage, it runs late by up to half the time between its runs",
+                        "if it must not run late, set a window in missed_runs"});
+  }
+  if (job.before.node_window() == Duration(0) && job.after.node_window() > Duration(0)) {
     changes->push_back({ChangesAll, "a run waits for a node within its missed-run window",
                         "to fail at once, set on_no_node to fail"});
   }

@@ -44,14 +44,9 @@ class JobCommands(ServerTest):
         self.assertEqual((job["status"], job["tags"], job["nodes"]), ("failed", None, 1))
         self.assertIn("no live node can run", self.dkron("job", "apply", "-", stdin=file + "tags: {kind: dkron}\n"))
 
-        for schedule, window in (("@every 5s", "1m"), ("@hourly", "30m"), ("@daily", "12h"), ("@monthly", "24h"),
-                                 ("0 0 9,10 * * *", "30m"), ("@at 2099-01-01T00:00:00Z", "1h"), ("@manually", None)):
-            (job,) = json.loads(self.create("a", "--dry-run", "-ojson", "--", "true", schedule=schedule))
-            self.assertEqual(job.get("missed_runs", {}).get("window"), window, schedule)
-        for zone in ("Europe/Berlin", "America/New_York"):
-            (job,) = json.loads(self.create("a", "--timezone", zone, "--dry-run", "-ojson", "--", "true",
-                                            schedule="@at 2099-01-01 09:00"))
-            self.assertEqual(job.get("missed_runs", {}).get("window"), "1h", zone)
+        (job,) = json.loads(self.create("a", "--dry-run", "-ojson", "--", "true"))
+        self.assertNotIn("missed_runs", job)
+        self.assertIn("up to 12h late", output)
         for arguments, error in (([], "either a command"), (["--", "echo a | wc"], "--shell"),
                                  (["--shell", "--", "echo", "a"], "one argument"), (["--", "echo", b"\xff"], "UTF-8"),
                                  (["--tag=a=b:2", "--", "true"], "no count"), (["--pool=p", "--", "true"], "pool p"),

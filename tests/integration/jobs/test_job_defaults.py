@@ -62,7 +62,7 @@ class Doors(ClusterTest):
                 stored = server.get(f"/v1/jobs/{kind}-{door}")
                 stored["concurrency"] = stored["concurrency"] or "allow"
                 meanings.append({key: value for key, value in stored.items()
-                                 if key not in ("id", "name", "missed_runs")})
+                                 if key not in ("id", "name")})
                 self.assertEqual(results(server, f"{kind}-{door}"), [False], f"{kind}-{door}")
             self.assertEqual(meanings, meanings[:1] * 4)
         self.assertIn("https://shop.example.test/new", server.executions("moved-rest")[0]["output"])
@@ -165,7 +165,7 @@ class OneServer(ServerTest):
         self.assertIn("skipped", self.apply(timer))
         self.assertIn("skipped: it has already run", self.dkron("job", "diff", "-", stdin=json.dumps(timer)))
         self.assertEqual((self.node.directory / "runs").read_text(), "ran\n")
-        old = job("old", schedule=soon(-100))
+        old = job("old", schedule=soon(-4000))
         self.assertEqual(self.node.call("POST", "/v1/jobs", old).status, 400)
         self.assertIn("skipped: its time is past", self.apply(old))
         self.assertEqual(self.node.get("/v1/jobs"), [])
@@ -210,7 +210,11 @@ class RisingVersion(ServerTest):
         node.set_job("piped", executor_config=PIPE)
         dkron(self, node, "job", "create", "created", "--schedule=@manually", "--url", url)
         self.assertEqual([results(node, name) for name in ("web", "piped", "created")], [[True], [True], [False]])
-        self.assertIn("a status outside 2xx fails the run", dkron(self, node, "upgrade", "check"))
+        node.set_job("yearly", schedule="@yearly")
+        checked = dkron(self, node, "upgrade", "check")
+        self.assertIn("a status outside 2xx fails the run", checked)
+        self.assertIn("it runs late by up to half the time between its runs", checked)
+        node.call("DELETE", "/v1/jobs/yearly")
         settings = node.directory / "next.yml"
         settings.write_text(f"node-name: {node.name}\nallow-insecure-cluster: true\nexecutors-allow: [http]\n")
         self.assertRegex(dkron(self, node, "upgrade", "check", str(settings), status=1),

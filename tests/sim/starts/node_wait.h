@@ -14,7 +14,7 @@ inline bool promises_node_wait(const model::Job& job) {
 }
 
 inline Duration promised_node_wait(const model::Job& job) {
-  const Duration window = job.missed_runs ? job.missed_runs->window : Duration(minutes(1));
+  const Duration window = job.missed().window;
   return promises_node_wait(job) ? std::max(job.wait_for_node, window - seconds(5))
                                  : job.wait_for_node;
 }

@@ -191,7 +191,7 @@ export type Timed = Pick<Job, 'name'> &
     Pick<Job, 'schedule' | 'schedules' | 'timezone' | 'dst_policy' | 'only_on' | 'not_on' | 'on_closed'>
   >;
 
-export function previewQuery(job: Timed, count: number) {
+function previewQuery(job: Timed, count: number) {
   const schedules = schedulesOf(job).filter(Boolean);
   const search = new URLSearchParams({
     timezone: job.timezone ?? '',

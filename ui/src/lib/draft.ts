@@ -49,11 +49,6 @@ export const EMPTY_JOB: Draft = {
   disabled: false,
 };
 
-export const withSuggestedWindow = (draft: Draft, window?: string): Draft =>
-  window && !draft.missed_runs && schedulesOf(draft).length > 0
-    ? { ...draft, missed_runs: { policy: 'latest', window } }
-    : draft;
-
 export const EXAMPLE_JOB: Draft = {
   ...EMPTY_JOB,
   name: 'hello',

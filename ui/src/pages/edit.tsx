@@ -3,7 +3,7 @@ import { useEffect, useState } from 'react';
 import { Link, useNavigate, useSearchParams } from 'react-router';
 import { useQueryClient } from '@tanstack/react-query';
 import { change, isOvertaken, jobPath, needsUpgrade } from '../api/client';
-import { previewQuery, useJob } from '../api/queries';
+import { useJob } from '../api/queries';
 import { session } from '../api/session';
 import type { Job } from '../api/types';
 import {
@@ -15,9 +15,7 @@ import {
   hasDraft,
   keepDraft,
   parseDraft,
-  schedulesOf,
   toText,
-  withSuggestedWindow,
   writtenPart,
 } from '../lib/draft';
 import { withCountInTags } from '../lib/targets';
@@ -39,7 +37,6 @@ interface FormProps {
   base: Draft; // What it is compared with.
   etag?: string; // Of the version that `base` is; it is changed only while it is still that one.
   isNew: boolean;
-  suggests?: boolean; // Whether the form chooses a missed-run window, unless the user does.
   onSaved: (job: Job) => void;
 }
 
@@ -57,7 +54,7 @@ function ManagedWarning({ draft }: { draft: Draft }) {
   );
 }
 
-function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps) {
+function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
   const client = useQueryClient();
   const baseText = toText(hideWebhook(base));
   const [text, setText] = useState(() => findDraft(slot, baseText) ?? baseText);
@@ -109,14 +106,6 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
       put(toText(withoutRefused(parsed.draft)));
     setAsJson(true);
   };
-  // JSON is saved as it is written. If the schedule is invalid, saving reports that.
-  const completed = async (draft: Draft) => {
-    if (!suggests || asJson || schedulesOf(draft).length === 0) return draft;
-    const preview = await client
-      .fetchQuery({ ...previewQuery(draft, 1), retry: false })
-      .catch(() => undefined);
-    return withSuggestedWindow(draft, preview?.missed_run_window);
-  };
   const send = (job: Draft) =>
     isNew
       ? change<Job>('POST', 'v1/jobs', job, { 'If-None-Match': '*' })
@@ -126,7 +115,7 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
     setSaving(true);
     setProblem('');
     try {
-      const job = isNew ? await completed(edited) : { ...edited, name: slot };
+      const job = isNew ? edited : { ...edited, name: slot };
       const answer = await send(job).catch((error: unknown) => {
         if (job.nodes === undefined || !needsUpgrade(error)) throw error;
         return send(withCountInTags(job));
@@ -193,7 +182,6 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
             key={round}
             draft={parsed.draft}
             isNew={isNew}
-            suggests={suggests}
             onChange={(next) => put(toText(next))}
           />
         </WasRefused>
@@ -308,7 +296,6 @@ export function EditPage() {
         slot={slot}
         base={base}
         isNew
-        suggests={!from}
         onSaved={(job) => navigate(jobAddress(job.name), { replace: true })}
       />
     </div>

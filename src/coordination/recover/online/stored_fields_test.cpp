@@ -28,7 +28,7 @@ struct StoredSample {
 std::vector<StoredSample> stored_samples() {
   return {
       {"j/a", "JobDefinition", "name: 'a'",
-       "name uid revision schedule_revision changed_at changed_by"},
+       "name uid revision schedule_revision changed_at changed_by default_window_ns"},
       {store::keys::state(1), "JobState", "name: 'a'",
        "uid version next last_instant success_count error_count last_success last_error status "
        "dependent_jobs open_groups execution_count oldest_group ledger_rows name status_group "

@@ -68,6 +68,7 @@ Result<Adoption> plan_default_changes(const AdoptionSource& source,
     if (after.executor_config && after.executor_config != before.executor_config)
       adopted.set_pipefail(after.executor_config->at("pipefail"));
     adopted.set_cluster_timezone(after.cluster_timezone);
+    adopted.set_default_window_ns(model::stored_default_window(after).count());
     adopted.set_dropped_setting(source.describe_dropped(after));
     if (const auto next = has_days ? plan_moved_next(source, before, after) : std::nullopt)
       commands.push_back(state::make_command(state::Kind::SetNext, *next));

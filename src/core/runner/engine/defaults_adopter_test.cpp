@@ -49,6 +49,7 @@ TEST_F(DefaultsAdopterTest, writes_what_keeps_the_meaning_once_the_version_has_r
   EXPECT_EQ(after.executor_config().entries().at("pipefail"), "false");
   EXPECT_EQ(after.cluster_timezone(), "UTC");
   EXPECT_EQ(after.dropped_setting(), "dropped");
+  EXPECT_EQ(Duration(after.default_window_ns()), hours(12));
   EXPECT_EQ(after.schedule_revision(), before.schedule_revision());
 }
 

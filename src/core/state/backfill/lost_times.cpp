@@ -76,7 +76,7 @@ Result<LedgerRow::Reason> ask_missed_run_policy(Txn& txn, const store::JobDefini
                                                 Instant now, bool is_in_time = false) {
   const JobFacts job = facts_of(definition, state);
   const Duration default_window =
-      std::max<Duration>(model::MissedRuns().window, node_wait_of(definition));
+      std::max<Duration>(model::default_window_of(definition), node_wait_of(definition));
   if (!(is_in_time && job.max_delay) &&
       now - time > job.max_delay.value_or(default_window + longest_wait_of(definition)))
     return job.skips_missed ? LedgerRow::POLICY_SKIP : LedgerRow::OUTSIDE_WINDOW;

@@ -28,7 +28,9 @@ Instant default_window_start(const store::SchedulerBacklog& backlog, Instant now
 model::MissedRuns missed_runs_at(const model::Job& job, const store::SchedulerBacklog& backlog,
                                  Instant now) {
   if (job.missed_runs) return *job.missed_runs;
-  return {.window = now - default_window_start(backlog, now)};
+  const Duration standstill =
+      now - default_window_start(backlog, now) - model::MissedRuns::kDefaultWindow;
+  return {.window = job.missed().window + standstill};
 }
 
 }  // namespace dkron::state

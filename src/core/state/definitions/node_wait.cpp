@@ -4,6 +4,7 @@
 
 #include "core/state/definitions/job_rows.h"
 #include "domain/model/jobs/job_defaults.h"
+#include "domain/model/rows.h"
 #include "lib/base/try.h"
 
 namespace dkron::state {
@@ -15,8 +16,9 @@ Duration node_window_of(const store::JobDefinition& job) {
                                job.missed_runs().policy() == store::MissedRuns::SKIP)
                          : job.on_no_node() == "wait";
   if (!waits) return Duration(0);
-  if (!job.has_missed_runs()) return model::MissedRuns::kDefaultWindow;
-  return std::min(Duration(job.missed_runs().window_ns()), model::Job::kWaitForNodeLimit);
+  const Duration window = job.has_missed_runs() ? Duration(job.missed_runs().window_ns())
+                                                : model::default_window_of(job);
+  return std::min(window, model::Job::kWaitForNodeLimit);
 }
 
 Duration node_wait_of(const store::JobDefinition& job) {

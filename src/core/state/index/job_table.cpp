@@ -3,19 +3,13 @@
 #include <algorithm>
 #include <new>
 
-#include "domain/model/jobs/job.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
 
-// The details of a plain job that has never been due. They need no memory.
-JobDetails plain_details(const JobFlags& flags, std::int64_t next_seconds) {
-  constexpr auto kWindow = model::MissedRuns::kDefaultWindow / seconds(1);
-  JobDetails details;
-  const bool is_scheduled = next_seconds != Instant().unix_seconds();
-  if (is_scheduled && !flags.has_former_defaults) details.node_window_s = kWindow;
-  return details;
-}
+constexpr std::uint32_t kIndexedNameMask = (1U << 21) - 1;
+constexpr std::uint32_t kWindowMinutesMask = (1U << 11) - 1;
 
 std::uint32_t clamped_seconds(Instant time) {
   return static_cast<std::uint32_t>(
@@ -37,11 +31,12 @@ std::uint32_t notable_from(const JobSummary& job) {
 static_assert(sizeof(IndexedJob) <= 64);
 
 IndexedJob::Ptr IndexedJob::make(const JobSummary& summary) {
+  DK_ASSERT(summary.name.size() <= kIndexedNameMask);
   auto* memory = static_cast<char*>(::operator new(sizeof(IndexedJob) + summary.name.size()));
   summary.name.copy(memory + sizeof(IndexedJob), summary.name.size());
   Ptr job(new (memory) IndexedJob());
   job->uid_ = summary.uid;
-  job->name_size_ = static_cast<std::uint32_t>(summary.name.size());
+  job->name_size_ = summary.name.size() & kIndexedNameMask;
   job->write(summary);
   return job;
 }
@@ -57,7 +52,7 @@ void IndexedJob::read(JobSummary* summary) const {
   if (extra_) {
     details = extra_->details;
   } else {
-    details = plain_details(flags_, next_seconds_);
+    details = plain_details();
   }
   summary->uid = uid_;
   summary->version = version_;
@@ -71,9 +66,9 @@ void IndexedJob::write(const JobSummary& summary) {
   version_ = summary.version;
   schedule_revision_ = summary.schedule_revision;
   next_seconds_ = summary.next.unix_seconds();
+  node_window_minutes_ = (summary.node_window_s / 60) & kWindowMinutesMask;
   const JobDetails& details = summary;
-  if (!extra_ && summary.next.nanos() == 0 && details == plain_details(flags_, next_seconds_))
-    return;
+  if (!extra_ && summary.next.nanos() == 0 && details == plain_details()) return;
   extra().details = details;
   extra().next_nanos = summary.next.nanos();
 }
@@ -90,10 +85,17 @@ void IndexedJob::assign_set_ids(std::span<const std::uint32_t> ids) {
   std::ranges::copy(ids, set_ids_.begin());
 }
 
+// The details of a plain job that has never been due. They need no memory.
+JobDetails IndexedJob::plain_details() const {
+  JobDetails details;
+  details.node_window_s = node_window_minutes_ * 60U;
+  return details;
+}
+
 IndexedJob::Extra& IndexedJob::extra() {
   if (extra_) return *extra_;
   extra_ = std::make_unique<Extra>();
-  extra_->details = plain_details(flags_, next_seconds_);
+  extra_->details = plain_details();
   return *extra_;
 }
 

@@ -49,6 +49,7 @@ class IndexedJob {
 
   IndexedJob() = default;
   Extra& extra();
+  JobDetails plain_details() const;
 
   std::uint64_t uid_ = 0;
   std::uint64_t version_ = 0;
@@ -57,7 +58,8 @@ class IndexedJob {
   std::unique_ptr<Extra> extra_;
   JobFlags flags_;
   std::array<std::uint32_t, 3> set_ids_{};
-  std::uint32_t name_size_ = 0;
+  std::uint32_t name_size_ : 21 = 0;
+  std::uint32_t node_window_minutes_ : 11 = 0;  // Enough for every default window.
 };
 
 class JobTable {

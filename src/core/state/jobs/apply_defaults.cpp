@@ -30,6 +30,7 @@ Result<Outcome> apply_adopt_defaults(Txn& txn, const store::AdoptDefaultsCommand
       (*definition.mutable_executor_config()->mutable_entries())["pipefail"] = adopted.pipefail();
     definition.set_cluster_timezone(adopted.cluster_timezone());
     definition.set_dropped_setting(adopted.dropped_setting());
+    definition.set_default_window_ns(adopted.default_window_ns());
     txn.put_job(definition, &found->state);
     DK_TRY(update_waiting(txn, found->definition, definition, found->state));
   }

@@ -26,7 +26,7 @@ bool runs_at_fixed_times(const store::JobDefinition& job) {
 Duration window_of_finished_job(const store::JobDefinition& job, const store::JobState& state) {
   constexpr Duration kLongestWindow = hours(24 * 3'653);
   const Duration own = facts_of(job, state).max_delay.value_or(Duration(0));
-  return std::min(std::max<Duration>({own, node_wait_of(job), model::MissedRuns::kDefaultWindow}),
+  return std::min(std::max<Duration>({own, node_wait_of(job), model::default_window_of(job)}),
                   kLongestWindow);
 }
 

@@ -59,8 +59,9 @@ Result<std::optional<Instant>> find_oldest_wanted_time(const OwedList& list, Ins
   DK_ASSIGN(const auto scheduler, read_scheduler(list.reader()));
   if (scheduler.has_pause()) return std::nullopt;  // Its resume may skip them.
   const JobFacts job = facts_of(definition, state);
-  const Instant oldest = std::max(now - job.max_delay.value_or(model::MissedRuns::kDefaultWindow),
-                                  skip_limit(scheduler, now) + nanoseconds(1));
+  const Instant oldest =
+      std::max(now - job.max_delay.value_or(model::default_window_of(definition)),
+               skip_limit(scheduler, now) + nanoseconds(1));
   if (definition.missed_runs().policy() == store::MissedRuns::ALL) return oldest;
   if (state.has_next() && model::get_time(state.next()) <= now) return std::nullopt;
   return std::max(oldest, model::get_time(state.last_instant()));

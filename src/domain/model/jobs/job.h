@@ -147,6 +147,7 @@ struct Job {
   std::string cluster_timezone{};
   bool disabled_by_file = false;
   std::string dropped_setting{};  // What its runs leave out, if anything.
+  Duration default_window{0};     // What missed() has without missed_runs. 0: it is computed then.
 
   // Given by the state machine.
   std::uint64_t uid = 0;
@@ -180,7 +181,7 @@ struct Job {
   Instant held_until{};                     // Zero: until it is released.
   std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
   std::vector<std::string> needed_by{};
-  std::uint32_t waiting_times = 0;        // Scheduled times that wait for `needs`.
+  std::uint32_t waiting_times = 0;  // Scheduled times that wait for `needs`.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
   std::uint64_t calendars_revision = 0;
@@ -194,7 +195,7 @@ struct Job {
   }
   // A child has no activations.
   bool is_child() const { return !parent_job.empty() || !parents.empty(); }
-  MissedRuns missed() const { return missed_runs.value_or(MissedRuns{}); }
+  MissedRuns missed() const;
   bool has_calendars() const { return !only_on.empty() || !not_on.empty(); }
   bool moves_closed_times() const { return !on_closed.empty() && on_closed != "skip"; }
   // For how long `on_no_node` lets its scheduled times, and the steps below it, wait for a node.

@@ -1,5 +1,6 @@
 #include "domain/model/jobs/job_defaults.h"
 
+#include "domain/model/jobs/next_runs.h"
 #include "domain/model/jobs/shell_pipes.h"
 #include "lib/base/text/go_text.h"
 
@@ -31,6 +32,11 @@ bool uses_local_times(const Job& job) {
 }
 
 }  // namespace
+
+MissedRuns Job::missed() const {
+  if (missed_runs) return *missed_runs;
+  return {.window = default_window != Duration(0) ? default_window : default_missed_window(*this)};
+}
 
 Duration Job::node_window() const {
   const MissedRuns limits = missed();
@@ -69,6 +75,7 @@ void keep_omitted_settings(const Job& stored, Job* job) {
 void settle_defaults(const ClusterDefaults& cluster, const Job* stored, JobOrigin origin,
                      Job* job) {
   job->has_former_defaults = cluster.are_former;
+  job->default_window = job->missed_runs ? Duration(0) : default_missed_window(*job);
   job->disabled_by_file &= job->disabled && !cluster.are_former;
   if (cluster.are_former || origin == JobOrigin::Request) job->cluster_timezone.clear();
   if (cluster.are_former) return;
@@ -95,6 +102,7 @@ void spell_out_defaults(Job* job) {
   job->tags = counted_tags(*job, &copy);
   job->nodes.clear();
   if (uses_local_times(*job)) job->dst_policy = std::string(dst_policy_of(*job));
+  if (job->missed().window != MissedRuns::kDefaultWindow) job->missed_runs = job->missed();
   if (job->node_window() > Duration(0)) job->on_no_node = "wait";
   if (must_each_succeed(*job)) job->must_succeed = "each";
   if (job->notify_on.empty()) job->notify_on = {"success", "failure", "missed"};

@@ -7,6 +7,7 @@
 #include "domain/model/jobs/passed_timer.h"
 #include "domain/model/jobs/shell_pipes.h"
 #include "domain/model/news.h"
+#include "domain/model/rows.h"
 
 namespace dkron::model {
 namespace {
@@ -102,8 +103,8 @@ TEST(JobDefaults, a_passed_time_runs_only_within_its_window) {
   };
   EXPECT_EQ(passed("", -seconds(1)).value(), std::nullopt);
   EXPECT_EQ(passed("", seconds(1)).value(), time);
-  EXPECT_FALSE(passed("", seconds(61)));
-  EXPECT_EQ(passed(R"("missed_runs": {"window": "1h"})", minutes(59)).value(), time);
+  EXPECT_FALSE(passed("", minutes(61)));
+  EXPECT_EQ(passed(R"("missed_runs": {"window": "2h"})", minutes(119)).value(), time);
   EXPECT_FALSE(passed(R"("missed_runs": {"policy": "skip"})", seconds(6)));
   EXPECT_EQ(passed(R"("disabled": true)", hours(1)).value(), std::nullopt);
 }
@@ -132,6 +133,34 @@ TEST(JobRefusals, a_request_may_have_unrelated_and_empty_fields_but_a_file_may_n
     EXPECT_FALSE(refused(fields, false)) << fields;
     EXPECT_TRUE(refused(fields, true)) << fields;
   }
+}
+
+TEST(JobDefaults, the_window_is_half_the_period_and_follows_the_schedule) {
+  const std::vector<std::pair<const char*, Duration>> windows = {
+      {"@every 5s", minutes(1)},
+      {"@hourly", minutes(30)},
+      {"@daily", hours(12)},
+      {"@monthly", hours(24)},
+      {"0 0 9,10 * * *", minutes(30)},
+      {"@at 2099-01-01 09:00", hours(1)},
+      {"@after 2099-01-01T00:00:00Z <PT3H", hours(3)},
+      {"@manually", minutes(1)}};
+  Job job;
+  job.name = "a";
+  job.timezone = "Europe/Berlin";
+  for (const auto& [schedule, window] : windows) {
+    job.schedule = schedule;
+    settle_defaults({}, nullptr, JobOrigin::Request, &job);
+    job = to_job(to_definition(job), {});
+    EXPECT_EQ(job.missed().window, window) << schedule;
+    EXPECT_FALSE(job.missed_runs);
+  }
+  job.schedule = "@daily";
+  settle_defaults({.are_former = true}, nullptr, JobOrigin::Request, &job);
+  EXPECT_EQ(job.missed().window, minutes(1));
+  EXPECT_EQ(to_definition(job).default_window_ns(), 0);
+  spell_out_defaults(&job);
+  EXPECT_EQ(job.missed_runs.value().window, hours(12));
 }
 
 }  // namespace

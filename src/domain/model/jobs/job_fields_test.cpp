@@ -67,8 +67,13 @@ std::string openapi_type_of(const boost::json::value& property) {
 }
 
 TEST(JobFields, match_the_protobuf_messages) {
-  FieldNames stored{"uid",        "revision",   "schedule_revision",
-                    "changed_at", "changed_by", "has_version12_defaults"};
+  FieldNames stored{"uid",
+                    "revision",
+                    "schedule_revision",
+                    "changed_at",
+                    "changed_by",
+                    "has_version12_defaults",
+                    "default_window_ns"};
   FieldNames sent{"uid",        "revision",      "schedule_revision",
                   "version",    "last_instant",  "open_groups",
                   "empty_maps", "decided_until", "has_version12_defaults"};

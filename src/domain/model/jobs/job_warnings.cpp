@@ -157,7 +157,7 @@ void warn_about_notifications(const Job& job, Warnings* warnings) {
 std::string describe_wait_limit(const Job& job) {
   if (job.is_child() || job.schedule == "@manually") return "";
   if (job.schedule.contains("@after ")) return "the grace period of @after";
-  const MissedRuns missed = job.missed();
+  const MissedRuns missed = job.missed_runs.value_or(MissedRuns());
   if (missed.policy == MissedPolicy::Skip || missed.window == MissedRuns::kDefaultWindow) return "";
   return "the missed_runs window of " + format_duration(missed.window);
 }

@@ -23,16 +23,22 @@ std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Inst
   return runs;
 }
 
-std::optional<Duration> suggest_missed_window(Job job, Instant now) {
+Duration default_missed_window(const Job& job) {
   constexpr std::size_t kRunsCompared = 16;
-  // A change of daylight saving time must not affect the result, but a timer may need its zone.
-  const auto schedule = parse_schedule(job, TimeZone::utc());
-  if (schedule && schedule->kind() == cron::Schedule::Kind::Fields)
-    job.timezone = job.cluster_timezone = "";
-  const std::vector<Instant> runs = next_runs(job, TimeZone::utc(), now, kRunsCompared);
-  if (runs.empty()) return std::nullopt;
+  constexpr Instant kComparedFrom = Instant::from_unix(1'735'689'600);  // 2025-01-01
+  if (job.has_former_defaults || job.is_child() || job.schedule == "@manually")
+    return MissedRuns::kDefaultWindow;
+  if (job.schedule.starts_with("@at ")) return hours(1);
+  Job times;
+  times.name = job.name;
+  times.schedule = job.schedule;
+  times.schedules = job.schedules;
+  times.timezone = "UTC";  // A change of daylight saving time must not affect the result.
+  const auto schedule = parse_schedule(times, TimeZone::utc());
   if (schedule && schedule->kind() == cron::Schedule::Kind::After)
     return std::max(schedule->grace(), MissedRuns::kDefaultWindow);
+  const std::vector<Instant> runs = next_runs(times, TimeZone::utc(), kComparedFrom, kRunsCompared);
+  if (runs.empty()) return MissedRuns::kDefaultWindow;
   Duration window = hours(runs.size() == 1 ? 1 : 24);
   for (std::size_t i = 1; i < runs.size(); ++i)
     window = std::min(window, (runs[i] - runs[i - 1]) / 2);

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <vector>
 
 #include "domain/model/jobs/job.h"
@@ -13,10 +12,10 @@ namespace dkron::model {
 std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Instant now,
                                std::size_t count);
 
-// The missed-run window for a new job: half the shortest time between its runs, from a minute to a
-// day, so that a late run is not closely followed by the next. A job that runs once gets an hour.
-// Nullopt if the job has no scheduled time, or a grace period of its own.
-std::optional<Duration> suggest_missed_window(Job job, Instant now);
+// The window of a job without missed_runs: half the shortest time between its runs, from a minute
+// to a day, so that a late run is not closely followed by the next. A job that runs once gets an
+// hour, or its grace period. Only the schedule matters, so every door computes the same.
+Duration default_missed_window(const Job& job);
 
 // The one time of an @at or @after job. Zero for any other.
 Instant time_of_timer(const Job& job, const TimeZone& server_zone);

@@ -101,7 +101,6 @@ Reply preview(const Services& services, const ExchangePtr& exchange) {
   std::vector<std::string> next;
   std::vector<std::string> notes = schedule.warnings();
   Instant last = services.clock.wall();
-  const auto window = model::suggest_missed_window(job, last);
   std::int32_t offset = zone.to_civil(last).utc_offset_seconds;
   for (std::int64_t i = 0; i < std::clamp<std::int64_t>(wanted, 1, kCountLimit); ++i) {
     const Instant instant = model::next_activation(job, schedule, last);
@@ -125,7 +124,8 @@ Reply preview(const Services& services, const ExchangePtr& exchange) {
   if (next.empty())
     notes.emplace_back("the schedule has no future times, so the job does not run automatically");
   auto json = JsonWriter::object();
-  json.field("next", next).field("notes", notes).field_if_set("missed_run_window", window);
+  json.field("next", next).field("notes", notes);
+  if (!next.empty()) json.field("missed_run_window", model::default_missed_window(job));
   if (go::parse_bool(exchange->query("load")).value_or(false)) {
     DK_ASSIGN(const auto load, expected_load(reader, services.index, services.clock.wall()));
     json.field("load_from", load.from).key("load").begin_array();

@@ -132,19 +132,16 @@ Result<Duration> read_positive_duration(const Flags& flags, const std::string& n
   return value;
 }
 
-// A time is made up for after an outage or a node's reboot.
-Result<void> add_created_timing(const Flags& flags, Instant now, model::Job* job) {
-  std::optional<Duration> window = model::suggest_missed_window(*job, now);
-  if (flags.has("missed-window")) {
-    DK_ASSIGN(window, read_positive_duration(flags, "missed-window"));
-  }
-  if (window) job->missed_runs = model::MissedRuns{model::MissedPolicy::Latest, *window};
+Result<void> add_created_timing(const Flags& flags, model::Job* job) {
+  if (!flags.has("missed-window")) return {};
+  DK_ASSIGN(const Duration window, read_positive_duration(flags, "missed-window"));
+  job->missed_runs = model::MissedRuns{model::MissedPolicy::Latest, window};
   // A manual run has no time, so only this flag asks it to wait.
-  if (window && job->schedule == "@manually") job->on_no_node = "wait";
+  if (job->schedule == "@manually") job->on_no_node = "wait";
   return {};
 }
 
-Result<model::Job> read_created_job(const Flags& flags, Instant now) {
+Result<model::Job> read_created_job(const Flags& flags) {
   const auto text = [&flags](const char* name) { return flags.get(name, kJobCreateOptions); };
   const std::vector<std::string> parents = list_values(flags, "parent");
   if (std::ranges::contains(parents, "")) return usage_error("--parent must be a job's name");
@@ -182,7 +179,7 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
     DK_ASSIGN(const Duration timeout, read_positive_duration(flags, "timeout"));
     (*job.executor_config)["timeout"] = jobfile::short_duration(format_duration(timeout));
   }
-  if (!job.is_child()) DK_TRY(add_created_timing(flags, now, &job));
+  if (!job.is_child()) DK_TRY(add_created_timing(flags, &job));
   DK_TRY(jobfile::check_job(job, executors_for_checks()));
   return job;
 }
@@ -230,14 +227,14 @@ void print_created_job(const ApiClient& client, JobStore& store, const model::Jo
   };
   row("Runs on:", describe_created_nodes(job));
   row("Succeeds on:", job.executor == "http" ? "status 2xx" : "exit code 0");
-  if (job.missed_runs)
-    row("If missed:",
-        "runs the latest time, up to " + window_text(job.missed_runs->window) + " late");
+  const bool has_window = job.missed_runs || (!job.is_child() && job.schedule != "@manually");
+  if (has_window)
+    row("If missed:", "runs the latest time, up to " + window_text(job.missed().window) + " late");
   if (const std::string wait = describe_node_wait(store, job); !wait.empty())
     row("If no node:", wait);
   if (model::must_each_succeed(job)) {
     row("Must succeed:", "each time; a failed or missed one is owed until you finish it");
-  } else if (job.missed_runs) {
+  } else if (has_window) {
     row("Must succeed:", "the latest time; a success makes up for earlier ones");
   }
   if (job.executor == "shell" && !job.executor_config->contains("timeout"))
@@ -283,7 +280,7 @@ Result<Reply> create_job(const Flags& flags) {
   const Instant now = system_clock().wall();
   const bool is_dry_run = flags.is_on("dry-run");
   const bool as_json = wants_json_file(flags);
-  DK_ASSIGN(model::Job job, read_created_job(flags, now));
+  DK_ASSIGN(model::Job job, read_created_job(flags));
   const bool is_offline = is_dry_run && flags.has("format");
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_offline) {
@@ -312,9 +309,8 @@ Command job_create_command() {
   return {.name = "create",
           .summary = "Create a job that runs a command or requests a URL",
           .description =
-              "Creates a job that runs on one node. It gets a missed-run window that suits its\n"
-              "schedule. The arguments after -- reach the program unchanged. An existing job is\n"
-              "never replaced.",
+              "Creates a job that runs on one node. The arguments after -- reach the program\n"
+              "unchanged. An existing job is never replaced.",
           .operands = {"NAME [-- COMMAND...]", "expected a job name"},
           .options = kJobCreateOptions,
           .run = create_job,

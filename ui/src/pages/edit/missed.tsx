@@ -10,10 +10,9 @@ import { useDraftPreview } from './preview';
 interface Props {
   draft: Draft;
   put: Put;
-  suggests: boolean;
 }
 
-function OnNoNode({ draft, put }: Omit<Props, 'suggests'>) {
+function OnNoNode({ draft, put }: Props) {
   const options: [NonNullable<Draft['on_no_node']>, string][] = [
     ['', waitsByDefault(draft) ? 'Default: wait' : 'Default: fail'],
     ['fail', 'Fail'],
@@ -34,8 +33,8 @@ function OnNoNode({ draft, put }: Omit<Props, 'suggests'>) {
   );
 }
 
-export function MissedGroup({ draft, put, suggests }: Props) {
-  const { suggested } = useDraftPreview(draft, suggests);
+export function MissedGroup({ draft, put }: Props) {
+  const { defaultWindow } = useDraftPreview(draft);
   const isChild = parentsOf(draft).length > 0;
   return (
     <Group
@@ -56,11 +55,11 @@ export function MissedGroup({ draft, put, suggests }: Props) {
         value={draft.missed_runs?.policy ?? ''}
         onChange={(policy) =>
           put({
-            missed_runs: policy ? { window: suggested || '1m', ...draft.missed_runs, policy } : undefined,
+            missed_runs: policy ? { window: defaultWindow || '1m', ...draft.missed_runs, policy } : undefined,
           })
         }
         options={[
-          ['', suggested ? `Suggested: latest, within ${suggested}` : 'Default: latest, within 1 min'],
+          ['', defaultWindow ? `Default: latest, within ${defaultWindow}` : 'Default: latest'],
           ['latest', 'Latest: run the most recent'],
           ['all', 'All: run each, oldest first'],
           ['skip', 'Skip: do not catch up'],

@@ -15,11 +15,10 @@ import { NotificationsGroup, OwnerGroup } from './who';
 interface Props {
   draft: Draft;
   isNew: boolean;
-  suggests: boolean;
   onChange: (draft: Draft) => void;
 }
 
-export function Sections({ draft, isNew, suggests, onChange }: Props) {
+export function Sections({ draft, isNew, onChange }: Props) {
   const put: Put = (change) => onChange({ ...draft, ...change });
   const nodes = useNodeChoice(draft, put);
   return (
@@ -47,7 +46,7 @@ export function Sections({ draft, isNew, suggests, onChange }: Props) {
           hint="Shown in lists and alerts."
         />
         <ExecutorFields draft={draft} put={put} />
-        <When suggests={suggests} draft={draft} put={put} />
+        <When draft={draft} put={put} />
         <RunOn nodes={nodes} />
       </section>
       <section className="card groups" aria-label="Further settings">
@@ -57,7 +56,7 @@ export function Sections({ draft, isNew, suggests, onChange }: Props) {
         <NodesGroup nodes={nodes} draft={draft} put={put} />
         <ConcurrencyGroup draft={draft} put={put} />
         <DaysGroup draft={draft} put={put} />
-        <MissedGroup suggests={suggests} draft={draft} put={put} />
+        <MissedGroup draft={draft} put={put} />
         <DataGroup draft={draft} put={put} />
         <LimitsGroup draft={draft} put={put} />
         <OwnerGroup draft={draft} put={put} />

@@ -22,11 +22,11 @@ interface Props {
   put: Put;
 }
 
-export function When({ draft, put, suggests }: Props & { suggests: boolean }) {
+export function When({ draft, put }: Props) {
   const [schedule = '', ...others] = schedulesOf(draft);
   const setSchedule = (first: string) => put(withSchedules([first, ...others]));
   const zone = draft.timezone ?? '';
-  const { timed, preview, suggested } = useDraftPreview(draft, suggests);
+  const { timed, preview, defaultWindow } = useDraftPreview(draft);
   const isChild = parentsOf(draft).length > 0;
   const words = schedule && describeSchedule(schedule, draft.name, zone);
   const converted = fromCrontab(schedule);
@@ -78,8 +78,8 @@ export function When({ draft, put, suggests }: Props & { suggests: boolean }) {
       {schedule && !converted && preview.data && (
         <div className="wide">
           <NextRuns job={timed} />
-          {suggested && !draft.missed_runs && (
-            <p className="soft">After an outage, the latest missed run starts up to {suggested} late.</p>
+          {defaultWindow && !draft.missed_runs && (
+            <p className="soft">After an outage, the latest missed run starts up to {defaultWindow} late.</p>
           )}
         </div>
       )}

@@ -232,7 +232,7 @@ function Facts({ job }: { job: Job }) {
         <Fact name="Missed runs">
           {missed
             ? `${missed.policy}, within ${shortDuration(missed.window ?? '1m')}`
-            : 'latest, within 1 min'}
+            : 'latest, within the default window'}
         </Fact>
         {onNoNode && (
           <Fact name="If no node">
