@@ -370,6 +370,7 @@ set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS "soak;sim;batch")
 dkron_test_inputs(soak.sim NEEDS dkron_sim)
 
 add_subdirectory(sim)
+add_subdirectory(checker)
 add_subdirectory(gossip_sim)
 add_subdirectory(upgrade)
 add_subdirectory(docs)
