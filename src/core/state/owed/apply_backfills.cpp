@@ -7,6 +7,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/owed/rules.h"
+#include "core/state/owed/time_facts.h"
 #include "core/state/owed/undone.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/reasons.h"
@@ -63,8 +64,16 @@ Result<void> owe_backfill_times(Txn& txn, const store::Backfill& backfill,
                                 std::span<const Instant> times) {
   DK_ASSERT(std::ranges::is_sorted(times));
   const store::BackfillRequest& request = backfill.request();
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto closures, txn.read<store::OwedClosures>(owed_closures_key(backfill.uid())));
   std::vector<OwedEntry> entries;
-  for (const Instant time : times) append_time(index_time(time), &entries);
+  for (const Instant time : times) {
+    const TimeFacts facts{.undone_at = index_time(model::get_time(backfill.started_at())),
+                          .is_repeat = true,
+                          .decided_at = find_decision(closures, index_time(time))};
+    if (version < kSafeDefaultsVersion || !is_settled(facts))
+      append_time(index_time(time), &entries);
+  }
   for (OwedEntry& entry : entries) {
     entry.set_cause(OwedEntry::MISSED);
     entry.set_reason(LedgerRow::RESTORED);

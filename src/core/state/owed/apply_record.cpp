@@ -7,6 +7,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/owed/blocking_run.h"
 #include "core/state/owed/rules.h"
+#include "core/state/owed/time_facts.h"
 #include "core/state/owed/undone.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
@@ -176,6 +177,18 @@ Result<void> record_manual_pipeline(OwedList& list, const OwedEntry& entry, Owed
   return entry.is_separate() ? list.put(entry) : Result<void>();
 }
 
+// For a time that is not listed. Returns whether other facts about it make up for the entry's run.
+Result<bool> settle_by_facts(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  if (version < kSafeDefaultsVersion || entry.first() != entry.last() ||
+      (entry.run() == 0 && entry.pipeline_run() == 0))
+    return false;
+  DK_ASSIGN(const TimeFacts facts, read_time_facts(list.reader(), list.job().state, entry));
+  if (!is_settled(facts)) return false;
+  DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
+  return true;
+}
+
 // The leader derives entries only for a job that has none, so a new one must not forestall that.
 Result<void> adopt_times_before(OwedList& list, const OwedEntry& first) {
   if (list.job().state.has_owed() || !must_each_succeed(list.job().definition)) return {};
@@ -252,6 +265,8 @@ Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
   if (is_never_owed || !model::parents_of(definition).empty() ||
       (source == OwedSource::Manual && (entry.pipeline_run() == 0 || !entry.is_separate())))
     return {};
+  DK_ASSIGN(const bool is_made_up_for, settle_by_facts(list, entry));
+  if (is_made_up_for) return {};
   if (source == OwedSource::Regular) DK_TRY(adopt_times_before(list, entry));
   const bool is_each = must_each_succeed(definition) || entry.is_separate() || entry.is_lost();
   if (!is_each) {

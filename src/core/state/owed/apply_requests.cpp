@@ -1,5 +1,6 @@
 // What users ask of the list: finishing, dismissing, and marking a time as done.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "core/state/backfill/backfill_plan.h"
@@ -40,6 +41,11 @@ Result<void> record_closure(Txn& txn, const Command& command,
   *closures.add_list() = std::move(closure);
   closures.mutable_list()->DeleteSubrange(0,
                                           std::max(closures.list_size() - kOwedClosuresLimit, 0));
+  int ranges = 0;
+  for (auto& kept : *closures.mutable_list() | std::views::reverse) {
+    ranges += kept.ranges_size();
+    if (ranges > kClosedRangesLimit) kept.clear_ranges();
+  }
   txn.put(owed_closures_key(command.uid()), closures);
   return {};
 }
@@ -74,17 +80,9 @@ Result<void> note_dismissed_in_ledger(OwedList& list, const std::vector<OwedEntr
 Result<std::uint64_t> dismiss_entries(OwedList& list, const ChangeOwedCommand& command,
                                       const std::vector<OwedEntry>& entries) {
   if (entries.empty()) return 0;
-  store::OwedClosures::Closure closure;
-  closure.set_first(INT64_MAX);
-  for (const OwedEntry& entry : entries) {
-    DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
-    closure.set_first(std::min(closure.first(), entry.first()));
-    closure.set_last(std::max(closure.last(), entry.last()));
-    closure.set_count(closure.count() + entry.count());
-  }
+  for (const OwedEntry& entry : entries) DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
   DK_TRY(note_dismissed_in_ledger(list, entries, command.by()));
-  DK_TRY(record_closure(list.txn(), command, closure));
-  return closure.count();
+  return record_decision(list.txn(), command, entries);
 }
 
 bool is_changed_by(const ChangeOwedCommand& command, const OwedEntry& entry) {
@@ -161,6 +159,25 @@ Result<Outcome> mark_root_repeat(OwedList& list, const store::MarkTimeCommand& c
 }
 
 }  // namespace
+
+Result<std::uint64_t> record_decision(Txn& txn, const ChangeOwedCommand& command,
+                                      const std::vector<OwedEntry>& entries) {
+  DK_ASSERT(!entries.empty());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  store::OwedClosures::Closure closure;
+  closure.set_first(INT64_MAX);
+  for (const OwedEntry& entry : entries) {
+    closure.set_first(std::min(closure.first(), entry.first()));
+    closure.set_last(std::max(closure.last(), entry.last()));
+    closure.set_count(closure.count() + entry.count());
+    if (version < kSafeDefaultsVersion || entries.size() == 1) continue;
+    store::OwedRange& range = *closure.add_ranges();
+    range.set_first(entry.first());
+    range.set_last(entry.last());
+  }
+  DK_TRY(record_closure(txn, command, closure));
+  return closure.count();
+}
 
 Result<void> prepare_change_owed(const PrepareContext& context, ChangeOwedCommand* command) {
   if (command->ranges_size() > kOwedRangesLimit ||

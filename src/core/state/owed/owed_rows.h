@@ -28,6 +28,7 @@ inline constexpr std::string_view kOwedClosureRows = "y/wc/";
 inline constexpr std::uint32_t kOwedEntriesLimit = 10'000;
 inline constexpr std::uint64_t kOwedStepsLimit = 100'000;
 inline constexpr int kOwedClosuresLimit = 100;
+inline constexpr int kClosedRangesLimit = 2'000;
 // For each command.
 inline constexpr int kOwedRangesLimit = 100;
 inline constexpr std::uint64_t kListedTimesLimit = 10'000;

@@ -104,6 +104,9 @@ Result<bool> has_only_dismissed_failures(const Pipeline& pipeline, std::int64_t 
 // apply_requests.cpp
 Result<void> prepare_change_owed(const PrepareContext& context, store::ChangeOwedCommand* command);
 Result<Outcome> apply_change_owed(Txn& txn, const store::ChangeOwedCommand& command);
+// Records who has closed these entries, and returns the number of their times.
+Result<std::uint64_t> record_decision(Txn& txn, const store::ChangeOwedCommand& command,
+                                      const std::vector<OwedEntry>& entries);
 // Closes the entries of times that may have run.
 Result<void> dismiss_uncertain(Txn& txn, const store::JobState& job, Instant first, Instant last);
 // Returns why the time cannot be marked, as prepare_mark_time() does.
