@@ -218,6 +218,19 @@ TEST_F(PipelineSteps, a_mark_continues_below_the_step_only) {
   EXPECT_EQ(attention(), "c");
 }
 
+TEST_F(PipelineSteps, a_step_below_a_mark_waits_for_the_values_of_a_lost_step_above_it) {
+  step("e", "b");
+  run("a");
+  const std::int64_t group = open_runs("a").at(0).group();
+  end("a", "lost: true");
+  resume_run("marked_step: 'b'");
+  EXPECT_EQ(started(), "a");
+  EXPECT_EQ(bench_.state("e").blocked_by(), "a");
+  report("a", group, with_value("k", "v"));
+  resume_run();
+  EXPECT_EQ(open_runs("e").at(0).step().received().at("k"), "v");
+}
+
 TEST_F(PipelineSteps, any_parent_triggers_a_run_in_a_backfill_and_a_canceled_one_counts) {
   step("d", "bc", kAnyParent);
   step("e", "d");

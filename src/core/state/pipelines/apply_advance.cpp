@@ -9,6 +9,7 @@
 #include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
+#include "core/state/pipelines/steps/missing_values.h"
 #include "core/state/runs/rules.h"
 #include "core/state/start/facts.h"
 #include "domain/model/rows.h"
@@ -70,7 +71,7 @@ class StepSweep {
     if (graph_.is_repeating(id)) DK_TRY(trigger_repeating(id));
     if (!is_untriggered(pipeline_.phase(id)) || pipeline_.run().is_behind()) return {};
     const bool was_blocked = pipeline_.phase(id) == StepPhase::Unblocked;
-    DK_ASSIGN(const auto verdict, pipeline_.judge(id));
+    DK_ASSIGN(const auto verdict, judge_start(pipeline_, id));
     if ((verdict.phase == StepPhase::Waiting && !was_blocked) || !take_budget()) return {};
     if (verdict.phase == StepPhase::Triggered) return trigger(id, 1);
     if (verdict.phase == StepPhase::Waiting) {

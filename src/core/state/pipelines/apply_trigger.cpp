@@ -5,6 +5,7 @@
 #include "core/state/backfill/lost_times.h"
 #include "core/state/history/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/steps/missing_values.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
@@ -84,7 +85,7 @@ Result<bool> is_premature(Txn& txn, const Trigger& trigger) {
     return false;
   const Pipeline& pipeline = *trigger.pipeline;
   const StepId id = trigger.step;
-  DK_ASSIGN(const auto verdict, pipeline.judge(id));
+  DK_ASSIGN(const auto verdict, judge_start(pipeline, id));
   if (verdict.phase == StepPhase::Triggered || pipeline.graph().is_repeating(id) ||
       pipeline.phase(id) != StepPhase::Triggered)
     return false;

@@ -6,6 +6,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/root_backfill.h"
+#include "core/state/pipelines/steps/missing_values.h"
 #include "core/state/pipelines/version9/verdicts.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
@@ -180,7 +181,7 @@ class StepReopener {
 
   Result<bool> is_allowed_by_parents(StepId id) const {
     if (graph_[id].job() == pipeline_.run().from_step() && !marks_[id].is_affected) return true;
-    DK_ASSIGN(const auto verdict, pipeline_.judge(id));
+    DK_ASSIGN(const auto verdict, judge_start(pipeline_, id));
     DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
     return verdict.phase == StepPhase::Triggered || triggers > 0;
   }
