@@ -19,8 +19,13 @@ namespace {
 
 using store::LedgerRow;
 
-// Whether the job's backfill repeats times, so that a later success does not make up for one.
-Result<bool> is_full_backfill(const OwedList& list) {
+// Whether the run's backfill repeats times, so that a later success does not make up for one. That
+// is assumed of a backfill which only the old servers of a recovery knew.
+Result<bool> is_full_backfill(const OwedList& list, std::int64_t run) {
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  DK_ASSIGN(const bool is_of_lost_history,
+            has_lost_history_since(list.reader(), Instant::from_unix_nanos(run)));
+  if (version >= kSafeDefaultsVersion && is_of_lost_history) return true;
   DK_ASSIGN(const auto backfill, find_backfill(list.reader(), list.uid()));
   return backfill && !backfill->request().missed_only();
 }
@@ -148,7 +153,7 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
   } else if (run.kind() == store::OpenGroup::MANUAL) {
     source = OwedSource::Manual;
   } else if (run.kind() == store::OpenGroup::BACKFILL && !run.finishes_owed()) {
-    DK_ASSIGN(const bool repeats, is_full_backfill(list));
+    DK_ASSIGN(const bool repeats, is_full_backfill(list, run.group()));
     entry.set_is_separate(repeats);
     // If nothing was owed when it started, it has collected no values for the steps.
     const bool lacks_values = !run.has_step() && !list.job().state.dependent_jobs().empty();
@@ -218,7 +223,7 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   DK_ASSIGN(const bool stays_dismissed, has_only_dismissed_failures(*pipeline, entry->last()));
   if (stays_dismissed) return settle_pipeline(list, id, OwedEnd::Dismissed);
   if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {
-    DK_ASSIGN(const bool repeats, is_full_backfill(list));
+    DK_ASSIGN(const bool repeats, is_full_backfill(list, id));
     entry->set_is_separate(repeats);
   }
   // A manual run of a step has no schedule above it, whatever time it repeats.

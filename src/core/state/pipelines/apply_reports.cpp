@@ -82,6 +82,16 @@ Result<std::optional<Pipeline>> create_for_report(Txn& txn, const ReportedStep& 
   return std::optional(std::move(pipeline));
 }
 
+// Whether the run is the root of a backfill that began after the time's pipeline run had ended.
+Result<bool> repeats_time_of(Txn& txn, const store::PipelineRun& earlier,
+                             const ReportedStep& reported, const store::Execution& row) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  return version >= kSafeDefaultsVersion && row.is_backfill() &&
+         reported.uid == reported.root.uid() && reported.group == reported.root.group() &&
+         !is_running(earlier) &&
+         model::get_time(earlier.finished_at()) < Instant::from_unix_nanos(reported.group);
+}
+
 // If both sides have run the time, the run that stands for it here gets the result.
 Result<std::optional<Pipeline>> find_for_report(Txn& txn, const ReportedStep& reported,
                                                 const store::Execution& row) {
@@ -90,7 +100,9 @@ Result<std::optional<Pipeline>> find_for_report(Txn& txn, const ReportedStep& re
   const Instant time = own ? model::get_time(own->run().scheduled_at()) : scheduled_time_of(row);
   if (!time.is_zero()) {
     DK_ASSIGN(const auto other, find_pipeline_at(txn.batch(), reported.root.uid(), time));
-    if (other) return Pipeline::find(txn.batch(), other->root());
+    DK_ASSIGN(const bool is_repeat,
+              other && !own ? repeats_time_of(txn, *other, reported, row) : false);
+    if (other && !is_repeat) return Pipeline::find(txn.batch(), other->root());
   }
   return own ? own : create_for_report(txn, reported, row, time);
 }
@@ -224,6 +236,10 @@ class ReportedSteps {
     if (phase == StepPhase::Requested || phase == StepPhase::Started || phase == StepPhase::LeftOut)
       return {};
     DK_ASSIGN(auto step, pipeline_.step(id));
+    if (graph_.is_finally(id) && phase == StepPhase::Succeeded && step.marked_by().empty()) {
+      DK_ASSIGN(const bool is_outdated, has_later_run_above(pipeline_, id, step.group()));
+      if (is_outdated) return forget_cleanup(id, step);
+    }
     DK_ASSIGN(const auto verdict, pipeline_.judge(id));
     DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
     const std::uint32_t runs = step.succeeded_runs() + step.failed_runs() + step.open_runs();
@@ -250,6 +266,14 @@ class ReportedSteps {
               has_recalled_trigger(txn_.batch(), graph_[id].uid(), pipeline_.run().root()));
     return is_recalled && verdict.phase == StepPhase::Blocked ? skip_due_step(id, step)
                                                               : put_verdict(id, verdict);
+  }
+
+  Result<void> forget_cleanup(StepId id, const store::PipelineStep& outdated) {
+    store::PipelineStep step;
+    step.set_job(outdated.job());
+    step.set_uid(outdated.uid());
+    mark_unreported(&step);
+    return pipeline_.put(id, std::move(step));
   }
 
   // A trigger that this cluster has already made stays, and so does its reason for a skip.

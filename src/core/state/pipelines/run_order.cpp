@@ -126,9 +126,18 @@ Result<bool> was_lost_step_passed(const Pipeline& pipeline, StepId id) {
   return has_later_run(pipeline, id, step.group(), *loss);
 }
 
+Result<bool> has_later_run_above(const Pipeline& pipeline, StepId id, std::int64_t run) {
+  DK_ASSIGN(const auto cluster, read_cluster(pipeline.reader()));
+  if (cluster_version_of(cluster) < kSafeDefaultsVersion) return false;
+  DK_ASSIGN(const auto above, read_steps_above(pipeline, id));
+  return above.latest_run > run;
+}
+
 Result<bool> is_outdated_cleanup(const Pipeline& pipeline, StepId id, std::int64_t run) {
   DK_ASSERT(id < pipeline.graph().size() && run != 0);
-  if (!pipeline.graph().is_finally(id) || pipeline.run().resumes() == 0) return false;
+  if (!pipeline.graph().is_finally(id)) return false;
+  // The old servers of a recovery may have resumed it.
+  if (pipeline.run().resumes() == 0) return has_later_run_above(pipeline, id, run);
   DK_ASSIGN(const bool has_rules, has_order_rules(pipeline.reader()));
   if (!has_rules) return false;
   DK_ASSIGN(const auto step, pipeline.step(id));

@@ -22,5 +22,7 @@ Result<bool> was_lost_step_passed(const Pipeline& pipeline, StepId id);
 // Whether this run of a `finally` step began before a step above it was resumed. It has not
 // cleaned up after that one, so its result must not become the step's outcome.
 Result<bool> is_outdated_cleanup(const Pipeline& pipeline, StepId id, std::int64_t run);
+// The same, judged only by the launches that are known. It is false before cluster version 12.
+Result<bool> has_later_run_above(const Pipeline& pipeline, StepId id, std::int64_t run);
 
 }  // namespace dkron::state

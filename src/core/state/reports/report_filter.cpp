@@ -7,6 +7,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -21,6 +22,15 @@ bool accounts_for(const std::optional<Row>& row, const store::ReportedTime& run)
   if (!row || row->group() == 0) return false;
   if (row->group() != run.group()) return work_of(*row) == Work::Started;
   return work_of(*row) != Work::Unknown || run.is_uncertain();
+}
+
+// The row of a step outlives its executions.
+Result<bool> may_be_known(const store::Reader& reader, const store::Execution& reported) {
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (cluster_version_of(cluster) < kSafeDefaultsVersion || reported.root_uid() == 0) return true;
+  DK_ASSIGN(const auto step, read_message<store::PipelineStep>(
+                                 reader, step_key(root_of(reported), reported.job_name())));
+  return step.group() >= reported.group();
 }
 
 class ReportFilter {
@@ -112,8 +122,11 @@ Result<AttemptRecord> find_attempt_record(const store::Reader& reader, const sto
   }
   DK_ASSIGN(const auto open, reader.get(store::keys::group(job.uid(), group)));
   // The executions of backfills are trimmed before older ones.
-  const bool may_be_trimmed = group <= std::max(job.oldest_group(), job.erased_group()) ||
-                              (reported.is_backfill() && job.oldest_group() != 0);
+  DK_ASSIGN(const bool is_of_known_backfill, reported.is_backfill() && job.oldest_group() != 0
+                                                 ? may_be_known(reader, reported)
+                                                 : false);
+  const bool may_be_trimmed =
+      group <= std::max(job.oldest_group(), job.erased_group()) || is_of_known_backfill;
   return may_be_trimmed && !open ? AttemptRecord::Final : AttemptRecord::Missing;
 }
 
