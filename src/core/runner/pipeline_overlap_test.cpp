@@ -143,7 +143,11 @@ TEST_F(PipelineOverlap, a_mark_that_restarts_only_a_cleanup_respects_the_limit) 
   fail("bcd");
   EXPECT_THAT(plan("marked_step: 'b'").jobs, testing::IsEmpty());
   pass_until(20);
-  EXPECT_TRUE(plan("marked_step: 'b'").is_at_limit);
+  resume_run("marked_step: 'b'");
+  EXPECT_EQ(started(), "abcda");
+  end("abd");
+  pass_until(22);
+  EXPECT_EQ(started(), "abcdabdd");
 }
 
 TEST_F(PipelineOverlap, a_backfill_at_the_limit_costs_no_regular_run) {

@@ -369,12 +369,34 @@ TEST_F(ClosingOwed, a_mark_starts_the_steps_once_and_within_max_active_runs) {
   step("b", "a");
   pass_on_hold(21);
   ASSERT_EQ(mark(10, kOwedValue), ErrorCode::Ok);
-  EXPECT_EQ(mark(20), ErrorCode::Conflict);
+  EXPECT_EQ(mark(20, kOwedValue), ErrorCode::Ok);
+  ASSERT_EQ(started(), "b");
+  fail_over();
   end("b");
   EXPECT_EQ(mark(10), ErrorCode::Conflict);
-  ASSERT_EQ(started(), "b");
+  ASSERT_EQ(started(), "bb");
+  EXPECT_EQ(last_context().scheduled_at, testing_support::at(testing_support::kStart + 20));
   EXPECT_EQ(last_context().values.at("FILE"), "x");
-  EXPECT_EQ(owed(), "20+1 missed");
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_mark_at_max_active_runs_starts_no_other_failed_step) {
+  each("max_active_runs: 1");
+  step("b", "a");
+  step("c", "a");
+  step("d", "b");
+  pass_until(10);
+  end("a");
+  fail("bc");
+  pass_until(20);
+  resume_run("marked_step: 'b'");
+  fail("a");
+  pass_second();
+  end("d");
+  pass_second();
+  EXPECT_EQ(started(), "abcad");
+  EXPECT_EQ(owed(), "10+1 failed, 20+1 failed");
 }
 
 TEST_F(ClosingOwed, a_mark_that_restarts_a_finally_step_repeats_the_one_below_it) {

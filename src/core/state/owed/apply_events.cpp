@@ -205,6 +205,20 @@ Result<void> close_manual_pipeline(OwedList& list, const store::PipelineRun& run
   return close_by_manual_success(list, run.root(), {});
 }
 
+// The mark has asked for the steps after it, so the leader starts them when there is room.
+Result<void> request_waiting_steps(const Pipeline& pipeline, OwedEntry* entry) {
+  for (StepId id = 0; id < pipeline.graph().size(); ++id) {
+    DK_ASSIGN(const auto step, pipeline.step(id));
+    if (!step.marked_by().empty()) entry->set_requested_by(step.marked_by());
+    if (awaits_turn(step)) entry->set_awaits_turn(true);
+  }
+  if (!entry->awaits_turn()) return {};
+  entry->set_is_separate(true);
+  entry->set_progress(OwedEntry::REQUESTED);
+  *entry->mutable_requested_at() = pipeline.run().finished_at();
+  return {};
+}
+
 Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction) {
   DK_ASSIGN(const auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
   if (!pipeline) return {};
@@ -226,6 +240,9 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
     DK_ASSIGN(const bool repeats, is_full_backfill(list, id));
     entry->set_is_separate(repeats);
   }
+  const bool keeps_waiting = listed.awaits_turn() && listed.progress() == OwedEntry::REQUESTED;
+  if (run.stop() == store::PipelineRun::AT_LIMIT && (!is_correction || keeps_waiting))
+    DK_TRY(request_waiting_steps(*pipeline, &*entry));
   // A manual run of a step has no schedule above it, whatever time it repeats.
   const OwedSource source = run.is_manual() ? OwedSource::Manual
                             : is_correction ? OwedSource::Correction

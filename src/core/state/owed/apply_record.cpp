@@ -82,9 +82,10 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
 // undo a cancellation.
 void keep_request(const OwedEntry& earlier, OwedEntry* entry) {
   if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry) ||
-      entry->cause() == OwedEntry::CANCELED)
+      (earlier.awaits_turn() && !entry->awaits_turn()) || entry->cause() == OwedEntry::CANCELED)
     return;
   entry->set_progress(OwedEntry::REQUESTED);
+  if (!earlier.awaits_turn()) entry->clear_awaits_turn();
   entry->set_requested_by(earlier.requested_by());
   *entry->mutable_requested_at() = earlier.requested_at();
 }

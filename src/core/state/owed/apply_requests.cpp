@@ -117,7 +117,9 @@ Result<std::string> why_unmarkable(const store::Reader& reader, const FoundJob& 
   DK_ASSIGN(const auto run, find_pipeline_at(reader, uid, instant));
   if (run || (listed && listed->pipeline_run() != 0))
     return "that time has a pipeline run; mark its step";
-  if (job.state.dependent_jobs().empty() || !is_at_active_limit(job.definition, job.state))
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (job.state.dependent_jobs().empty() || !is_at_active_limit(job.definition, job.state) ||
+      cluster_version_of(cluster) >= kSafeDefaultsVersion)
     return "";
   return "the job is at its max_active_runs; try again when a pipeline run has finished";
 }
@@ -215,6 +217,7 @@ Result<Outcome> apply_change_owed(Txn& txn, const ChangeOwedCommand& command) {
     entry.set_progress(is_finish ? OwedEntry::REQUESTED : OwedEntry::IDLE);
     entry.set_requested_by(is_finish ? command.by() : "");
     *entry.mutable_requested_at() = command.now();
+    entry.clear_awaits_turn();
     DK_TRY(list->put(entry));
   }
   DK_TRY(list->save());
@@ -281,8 +284,11 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
     root.set_mark_reason(command.reason());
     if (listed) *root.mutable_values() = listed->root_success().values();
     for (const auto& [name, value] : command.values()) (*root.mutable_values())[name] = value;
+    const auto stop = command.doubts_steps()                  ? store::PipelineRun::RESTORED
+                      : is_at_active_limit(definition, state) ? store::PipelineRun::AT_LIMIT
+                                                              : store::PipelineRun::NOT_STOPPED;
     DK_TRY(begin_pipeline_after_root(txn, definition, run.root().group(), time, std::move(root),
-                                     command.doubts_steps()));
+                                     stop));
   }
   // A time that has succeeded as a whole before keeps its pipeline run.
   DK_ASSIGN(const auto whole, find_pipeline_at(txn.batch(), command.uid(), time));

@@ -33,8 +33,11 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
   if (!pipeline) return FinishPlan{FinishAction::Blocked, "its pipeline run is no longer kept"};
   FinishPlan plan{FinishAction::Resume};
-  plan.request.set_include_may_have_run(needs_consent(entry));
-  const bool marks_root = entry.has_root_success() && is_unsuccessful(pipeline->phase(kRootStep));
+  const bool follows_mark = entry.awaits_turn() && entry.progress() != OwedEntry::IDLE;
+  plan.request.set_only_waiting_steps(follows_mark);
+  plan.request.set_include_may_have_run(needs_consent(entry) && !follows_mark);
+  const bool marks_root =
+      entry.has_root_success() && is_unsuccessful(pipeline->phase(kRootStep)) && !follows_mark;
   if (marks_root) {
     plan.request.set_marked_step(pipeline->run().job());
     plan.request.set_mark_reason("it succeeded in run " +

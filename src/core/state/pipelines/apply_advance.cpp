@@ -140,6 +140,12 @@ class StepSweep {
                                    change_.now));
       return pipeline_.put(id, std::move(step));
     }
+    if (pipeline_.run().stop() == PipelineRun::AT_LIMIT) {
+      step.set_outcome(store::RunSummary::SKIPPED);
+      step.set_reason(store::LedgerRow::ACTIVE_RUNS);
+      step.set_never_started(true);
+      return pipeline_.put(id, std::move(step));
+    }
     if (step.open_runs() == 0) step.clear_group();
     step.set_open_runs(step.open_runs() + 1);
     follow_up_.add_children(step.job());

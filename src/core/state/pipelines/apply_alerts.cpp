@@ -103,7 +103,9 @@ Result<void> alert_pipeline_failed(Txn& txn, const store::JobDefinition& root,
   if (!lists_event(root, model::News::PipelineFailed)) return {};
   const auto id = pipeline.first_failure();
   const store::PipelineRun& run = pipeline.run();
-  if (!id || run.stop() == store::PipelineRun::RESTORED) return {};
+  if (!id || run.stop() == store::PipelineRun::RESTORED ||
+      run.stop() == store::PipelineRun::AT_LIMIT)
+    return {};
   DK_ASSIGN(const auto step, pipeline.step(*id));
   Alert alert = pipeline_alert(model::News::PipelineFailed, run, now);
   alert.reason = "the step " + run.failed_step() + " " + failure_phrase(step);

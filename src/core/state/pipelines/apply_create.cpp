@@ -221,9 +221,9 @@ Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline) {
 
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root,
-                                       bool doubts_steps) {
+                                       store::PipelineRun::Stop stop) {
   DK_ASSIGN(auto pipeline, new_pipeline_at(txn, definition, id, time));
-  if (doubts_steps) pipeline.run().set_stop(store::PipelineRun::RESTORED);
+  pipeline.run().set_stop(stop);
   pipeline.run().set_is_backfill(true);
   pipeline.run().set_finishes_owed(true);
   DK_TRY(take_over_time(txn, pipeline.run(), false));

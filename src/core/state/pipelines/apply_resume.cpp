@@ -43,6 +43,7 @@ Result<void> record_resume(Txn& txn, const ResumePlan& plan, const std::string& 
     run.clear_stop();
     run.clear_canceled_by();
   }
+  if (plan.awaits_turn) run.set_stop(store::PipelineRun::AT_LIMIT);
   if (plan.jobs.empty()) return {};
   run.set_resumes(run.resumes() + 1);
   run.set_resumed_by(by);

@@ -66,6 +66,10 @@ bool is_unreported(const store::PipelineStep& step) {
           (step.reason() == store::LedgerRow::RESTORED && !step.has_finished_at()));
 }
 
+bool awaits_turn(const store::PipelineStep& step) {
+  return step.reason() == store::LedgerRow::ACTIVE_RUNS && is_unsuccessful(step);
+}
+
 Pipeline::Pipeline(const store::Reader& reader, store::PipelineRun run, PipelineGraphPtr graph)
     : reader_(&reader), run_(std::move(run)), graph_(std::move(graph)) {
   DK_ASSERT(graph_ != nullptr);

@@ -59,6 +59,8 @@ bool has_succeeded(const store::PipelineRun& run);
 bool may_have_run(const store::PipelineStep& step);
 // Whether its turn may have come on the old servers of a recovery, but no launch is known.
 bool is_unreported(const store::PipelineStep& step);
+// Whether it was to follow a mark while the root was at its max_active_runs.
+bool awaits_turn(const store::PipelineStep& step);
 
 class Pipeline {
  public:

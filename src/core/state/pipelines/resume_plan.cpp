@@ -85,6 +85,8 @@ class StepReopener {
         !choice_.has_started) {
       DK_ASSIGN(plan_.refusal, check_start());
       plan_.is_at_limit = !plan_.refusal.empty();
+      plan_.awaits_turn = plan_.is_at_limit && marked_ && version_ >= kSafeDefaultsVersion;
+      if (plan_.awaits_turn) plan_.refusal.clear();
     }
     if (!plan_.refusal.empty()) {
       return ResumePlan{.refusal = plan_.refusal,
@@ -192,6 +194,10 @@ class StepReopener {
     if (id == marked_) return mark(id);
     if (id == from_) return start(id);
     if (is_untriggered(phase) || ((from_ || marked_) && !marks.is_affected)) return {};
+    if (choice_.request.only_waiting_steps() && !marks.is_affected) {
+      DK_ASSIGN(const auto step, pipeline_.step(id));
+      if (!awaits_turn(step)) return {};
+    }
     if (phase == StepPhase::Blocked && choice_.request.doubts_blocked_steps())
       DK_TRY(doubt_blocked_step(id));
     if (marks.follows_start && (is_repeated(id) || graph_.is_finally(id)) && !is_open(phase))

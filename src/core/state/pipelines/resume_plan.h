@@ -30,8 +30,10 @@ struct ResumePlan {
   std::vector<std::string> passed_over{};
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
-  bool is_at_limit = false;    // Only max_active_runs is the reason for that.
+  bool is_at_limit = false;    // Only max_active_runs is in the way.
   bool needs_consent = false;  // The refusal goes away with include_may_have_run.
+  // A mark is recorded at max_active_runs too. The steps after it are then owed, and requested.
+  bool awaits_turn = false;
 };
 
 // A mark can be carried out even if it starts no job. Below cluster version 10, only

@@ -33,12 +33,12 @@ Result<void> finish_time_from_step(Txn& txn, const store::JobDefinition& definit
 Result<Pipeline> create_reported_pipeline(Txn& txn, const store::JobDefinition& definition,
                                           const store::OpenGroup& root);
 // Both are for a time whose root has succeeded outside of a pipeline run, or is marked as done.
-// `root` has its values, and its run or its mark. With `doubts_steps`, no step starts, and those
-// that could follow are recorded as "may have run".
+// `root` has its values, and its run or its mark. With a `stop`, no step starts, and
+// those that could follow are skipped for it.
 Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline);
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root,
-                                       bool doubts_steps = false);
+                                       store::PipelineRun::Stop stop = {});
 // Later runs get new graphs if the dependencies differ. A job that does not exist has none.
 Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
                                   const store::JobDefinition& after);

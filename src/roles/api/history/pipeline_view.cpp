@@ -302,6 +302,10 @@ std::vector<std::string> PipelineView::obstacles_in(const state::ResumePlan& pla
   if (!plan.refusal.empty())
     return {"pipeline run " + id() + " cannot be changed, because " + plan.refusal};
   std::vector<std::string> sentences;
+  if (plan.awaits_turn)
+    sentences.emplace_back(
+        "the pipeline is at its max_active_runs, so the steps after the mark are owed, and start "
+        "when a pipeline run has finished");
   for (const std::string& job : plan.uncertain) {
     if (sentences.size() == kResumeObstaclesLimit) break;
     sentences.push_back(
