@@ -5,6 +5,7 @@
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/txn.h"
+#include "core/state/views.h"
 #include "world.h"
 
 namespace dkron::checker {
@@ -43,6 +44,19 @@ void dismiss(World& world) {
   world.cluster.submit(Kind::ChangeOwed, command);
   world.wishes.required_since.clear();
   world.is_dismissed = true;
+}
+
+void mark_all(World& world) {
+  store::ChangeOwedCommand command = for_all_entries(world);
+  command.set_action(store::ChangeOwedCommand::MARK);
+  command.set_reason("done by hand");
+  const bool is_root_only = world.cluster.owed().front().is_root_only();
+  const std::int64_t now = world.cluster.now().unix_nanos();
+  if (world.cluster.submit(Kind::MarkOwed, command).code != ErrorCode::Ok) return;
+  for (const JobShape& job : world.scenario().jobs) {
+    if (job.name == kRoot || (!is_root_only && job.is_required()))
+      world.wishes.marked_at[job.name] = now;
+  }
 }
 
 void backfill(World& world, bool includes_steps) {
@@ -157,6 +171,9 @@ void add_repairs(const World& world, std::vector<Action>* actions) {
   if (state::needs_consent(entries.front()))
     actions->push_back({"finish-with-consent", [](World& later) { finish(later, true); }});
   if (!is_busy(world)) actions->push_back({"dismiss", dismiss});
+  const auto cluster = must(state::read_cluster(world.cluster.reader()));
+  if (!is_busy(world) && state::requirement_of(Kind::MarkOwed).is_met_at(cluster.cluster_version()))
+    actions->push_back({"mark-all", mark_all});
   for (const JobShape& job : world.scenario().jobs) {
     if (job.name == kRoot || entries.front().pipeline_run() != 0)
       actions->push_back({"mark " + job.name, [name = job.name](World& w) { mark(w, name); }});

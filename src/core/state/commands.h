@@ -111,6 +111,7 @@ enum class Kind : std::uint16_t {
   MarkNodeWait = 106,
   ReviewRuns = 107,
   ForgetFinishedJobs = 108,
+  MarkOwed = 119,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -268,7 +268,7 @@ class Repairs(OwedTest):
         self.node.wait_finished("load11")
         self.dkron("snapshot", "restore", snapshot, "--yes")
         self.wait_owed(12)
-        self.assertIn("dismiss the rest all at once", self.attention()["owed"]["groups"][0]["next_step"])
+        self.assertIn("at once, with --all-steps", self.attention()["owed"]["groups"][0]["next_step"])
 
     def test_a_step_that_has_moved_to_another_pipeline_still_selects_its_times(self):
         self.add_pipeline(**DAILY)
@@ -337,6 +337,23 @@ class Repairs(OwedTest):
         self.dkron("job", "release", "load")
         self.dkron("owed", "finish", "load", "--wait")
         self.assertNotIn("Release the job", self.dkron("job", "explain", "load", time_due))
+
+    def test_a_mark_takes_a_range_of_times_and_whole_pipelines(self):
+        self.add("load", **DAILY)
+        self.add_pipeline(**DAILY)
+        self.work.fail("load")
+        self.work.fail("pdf")
+        self.backfill("load", 3)
+        self.backfill("export", 4, "--include-dependents")
+        self.assertIn("Marked 2 times", self.dkron("owed", "mark", "load", "--since", day(1), "--reason=x"))
+        self.dkron("owed", "mark", "load", "--cause=failed", "--reason=x")
+        self.assertEqual(self.dkron("owed", "mark", "pdf", "--until", day(1), "--reason=x").count("marked as done"), 2)
+        self.wait_owed(2)
+        self.assertIn("Marked 1 time", self.dkron("owed", "mark", "export", day(2), "--all-steps", "--reason=x"))
+        self.assertEqual(self.node.call("POST", "/v1/owed/mark", {"all": True}).status, 400)
+        self.dkron("owed", "mark", "export", "--all-steps", "--reason=x")
+        self.wait_green()
+        self.assertEqual([at for name, at, _ in self.work.done() if name == "send"], [day(0), day(1)])
 
     def test_a_marked_time_of_a_backfill_is_not_replayed(self):
         self.add("load", **DAILY)

@@ -33,6 +33,7 @@ REST = {
         POST /v1/jobs/:job/pipeline-runs/:run/mark, POST /v1/jobs/:job/pipeline-runs/:run/cancel,
         PUT /v1/jobs/:job/hold, DELETE /v1/jobs/:job/hold, POST /v1/silences, DELETE /v1/silences/:silence,
         POST /v1/owed/finish, POST /v1/owed/cancel, POST /v1/owed/dismiss, POST /v1/jobs/:job/mark,
+        POST /v1/owed/mark,
         POST /v1/jobs/:job/dismiss, POST /v1/jobs/:job/backfill, DELETE /v1/jobs/:job/backfill""",
     "uu.fu.": """GET /v1, GET /v1/, GET /v1/members, GET /v1/leader, GET /v1/isleader, GET /v1/peers, GET /v1/stats,
         GET /v1/pause, GET /v1/scheduler, GET /v1/cluster/health, GET /v1/cluster/version, GET /v1/recoveries,

@@ -381,6 +381,26 @@ TEST_F(ClosingOwed, a_mark_starts_the_steps_once_and_within_max_active_runs) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, one_command_marks_a_range_of_times_with_all_their_steps) {
+  each();
+  step("b", "a");
+  step("c", "b");
+  step("h", "b", "on_parent: 'failure'");
+  pass_until(10);
+  end("a");
+  fail("bh");
+  pass_on_hold(41);
+  apply<store::ChangeOwedCommand>(
+      state::Kind::MarkOwed,
+      uid_text() + "action: MARK by: 'ann' reason: 'x' ranges <last: " + nanos(30) + ">");
+  EXPECT_EQ(owed(), "40+1 missed");
+  EXPECT_EQ(started(), "abh");
+  EXPECT_EQ(outcome("c"), "SUCCESS");
+  EXPECT_EQ(outcome("h"), "NOT_NEEDED");
+  EXPECT_EQ(attention(), "");
+  EXPECT_EQ(bench_.state("b").status(), "success");
+}
+
 TEST_F(ClosingOwed, a_mark_at_max_active_runs_starts_no_other_failed_step) {
   each("max_active_runs: 1");
   step("b", "a");

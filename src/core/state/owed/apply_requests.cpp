@@ -87,6 +87,8 @@ Result<std::uint64_t> dismiss_entries(OwedList& list, const ChangeOwedCommand& c
 
 bool is_changed_by(const ChangeOwedCommand& command, const OwedEntry& entry) {
   if (command.action() == ChangeOwedCommand::DISMISS) return true;
+  if (command.action() == ChangeOwedCommand::MARK)
+    return entry.kind() != OwedEntry::UNLISTED && entry.kind() != OwedEntry::MERGED;
   if (command.action() == ChangeOwedCommand::CANCEL)
     return entry.progress() == OwedEntry::REQUESTED;
   return entry.progress() == OwedEntry::IDLE && entry.kind() != OwedEntry::UNLISTED &&
@@ -162,11 +164,28 @@ Result<Outcome> mark_root_repeat(OwedList& list, const store::MarkTimeCommand& c
 
 }  // namespace
 
+Result<std::vector<OwedEntry>> take_selected(OwedList& list, const ChangeOwedCommand& command) {
+  std::vector<OwedEntry> entries;
+  for (const store::OwedRange& range : command.ranges()) {
+    // A LATEST entry may have got further times since the user saw it. A mark is not for those.
+    const bool may_grow =
+        range.kind() == OwedEntry::LATEST && command.action() != ChangeOwedCommand::MARK;
+    DK_ASSIGN(const auto taken,
+              list.take(range.kind(), range.first(), may_grow ? INT64_MAX : range.last(),
+                        [&](const OwedEntry& one) {
+                          return one.first() <= range.last() && is_changed_by(command, one);
+                        }));
+    entries.insert(entries.end(), taken.begin(), taken.end());
+  }
+  return entries;
+}
+
 Result<std::uint64_t> record_decision(Txn& txn, const ChangeOwedCommand& command,
                                       const std::vector<OwedEntry>& entries) {
   DK_ASSERT(!entries.empty());
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   store::OwedClosures::Closure closure;
+  closure.set_is_mark(command.action() == ChangeOwedCommand::MARK);
   closure.set_first(INT64_MAX);
   for (const OwedEntry& entry : entries) {
     closure.set_first(std::min(closure.first(), entry.first()));
@@ -183,7 +202,8 @@ Result<std::uint64_t> record_decision(Txn& txn, const ChangeOwedCommand& command
 
 Result<void> prepare_change_owed(const PrepareContext& context, ChangeOwedCommand* command) {
   if (command->ranges_size() > kOwedRangesLimit ||
-      !ChangeOwedCommand::Action_IsValid(command->action()))
+      !ChangeOwedCommand::Action_IsValid(command->action()) ||
+      command->action() == ChangeOwedCommand::MARK)
     return invalid("the request has too many ranges, or an unknown action");
   DK_TRY(model::check_optional_reason(command->reason()));
   model::set_time(command->mutable_now(), context.now);
@@ -197,23 +217,14 @@ Result<Outcome> apply_change_owed(Txn& txn, const ChangeOwedCommand& command) {
   const bool is_finish = command.action() == ChangeOwedCommand::FINISH;
   if (is_finish && list->job().state.owed().requested() == 0)
     DK_TRY(make_room_for_backfill(txn, command.uid(), kBackfillTimesLimit));
-  std::vector<OwedEntry> entries;
-  for (const store::OwedRange& range : command.ranges()) {
-    // A LATEST entry may have got further times since the user saw it.
-    const std::int64_t last = range.kind() == OwedEntry::LATEST ? INT64_MAX : range.last();
-    DK_ASSIGN(const auto taken,
-              list->take(range.kind(), range.first(), last, [&](const OwedEntry& one) {
-                return one.first() <= range.last() && is_changed_by(command, one);
-              }));
-    entries.insert(entries.end(), taken.begin(), taken.end());
-  }
+  DK_ASSIGN(auto entries, take_selected(*list, command));
   std::uint64_t times = 0;
   if (command.action() == ChangeOwedCommand::DISMISS) {
     DK_ASSIGN(times, dismiss_entries(*list, command, entries));
     entries.clear();
   }
   for (OwedEntry& entry : entries) {
-    times += entry.kind() == OwedEntry::LATEST ? 1 : entry.count();
+    times += count_times_to_finish(entry);
     entry.set_progress(is_finish ? OwedEntry::REQUESTED : OwedEntry::IDLE);
     entry.set_requested_by(is_finish ? command.by() : "");
     *entry.mutable_requested_at() = command.now();

@@ -88,6 +88,10 @@ std::int64_t time_to_finish(const OwedEntry& entry) {
   return entry.kind() == OwedEntry::LATEST ? entry.last() : entry.first();
 }
 
+std::uint64_t count_times_to_finish(const OwedEntry& entry) {
+  return entry.kind() == OwedEntry::LATEST ? 1 : entry.count();
+}
+
 std::optional<OwedEntry> times_within(const OwedEntry& entry, std::int64_t from, std::int64_t to) {
   if (from <= time_to_finish(entry) && entry.last() <= to) return entry;
   if (entry.kind() != OwedEntry::TIMES || entry.count() == 1 || from > entry.last() ||

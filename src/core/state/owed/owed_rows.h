@@ -31,6 +31,7 @@ inline constexpr int kOwedClosuresLimit = 100;
 inline constexpr int kClosedRangesLimit = 2'000;
 // For each command.
 inline constexpr int kOwedRangesLimit = 100;
+inline constexpr std::uint64_t kMarkedTimesLimit = 500;
 inline constexpr std::uint64_t kListedTimesLimit = 10'000;
 
 std::string owed_rows_of(std::uint64_t uid);
@@ -50,6 +51,8 @@ bool needs_consent(const OwedEntry& entry);
 std::string_view cause_name(const OwedEntry& entry);
 // The time that is run next when the entry is finished.
 std::int64_t time_to_finish(const OwedEntry& entry);
+// How many times finishing or marking the entry concerns.
+std::uint64_t count_times_to_finish(const OwedEntry& entry);
 // The entry's times from `from` to `to`. A LATEST entry counts by its last time, and one whose
 // times are unknown only as a whole.
 std::optional<OwedEntry> times_within(const OwedEntry& entry, std::int64_t from, std::int64_t to);

@@ -104,6 +104,9 @@ Result<bool> has_only_dismissed_failures(const Pipeline& pipeline, std::int64_t 
 // apply_requests.cpp
 Result<void> prepare_change_owed(const PrepareContext& context, store::ChangeOwedCommand* command);
 Result<Outcome> apply_change_owed(Txn& txn, const store::ChangeOwedCommand& command);
+// Removes and returns what the command's ranges select of the entries that its action applies to.
+Result<std::vector<OwedEntry>> take_selected(OwedList& list,
+                                             const store::ChangeOwedCommand& command);
 // Records who has closed these entries, and returns the number of their times.
 Result<std::uint64_t> record_decision(Txn& txn, const store::ChangeOwedCommand& command,
                                       const std::vector<OwedEntry>& entries);
@@ -116,6 +119,10 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
 // Records the author of the mark, which would otherwise be trimmed with its pipeline run.
 Result<void> note_marked_step(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
                               Instant now);
+
+// apply_marks.cpp
+Result<void> prepare_mark_owed(const PrepareContext& context, store::ChangeOwedCommand* command);
+Result<Outcome> apply_mark_owed(Txn& txn, const store::ChangeOwedCommand& command);
 
 // apply_finish.cpp
 Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& command);

@@ -76,6 +76,11 @@ Subject owed_subject() {
           [](auto& teller, auto& c) {
             return teller.job(c.uid()) + " marked as done for " + owed_time_text(c.time());
           }),
+      command_row<apply_mark_owed, prepare_mark_owed>(
+          Kind::MarkOwed, "MarkOwed", kSafeDefaultsVersion, Origin::User,
+          [](auto& teller, auto& c) {
+            return "owed times of " + teller.job(c.uid()) + " marked as done";
+          }),
       command_row<apply_finish_owed>(Kind::FinishOwed, "FinishOwed", kOwedVersion, Origin::Cluster,
                                      [](auto& teller, auto& c) {
                                        return teller.job(c.uid()) + " run to finish " +

@@ -4,6 +4,7 @@
 
 #include "core/state/owed/owed_rows.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state::testing_support {
@@ -26,7 +27,7 @@ struct OwedDraw {
     return make_command(kind, command);
   }
 
-  raft::Command change() const {
+  raft::Command change(bool may_mark) const {
     store::ChangeOwedCommand command;
     if (one_in(2))
       command.set_action(static_cast<store::ChangeOwedCommand::Action>(random.below(3)));
@@ -35,7 +36,10 @@ struct OwedDraw {
     range.set_kind(entry.kind());
     range.set_first(entry.first() + (one_in(3) ? entry.interval_ns() : 0));
     range.set_last(one_in(2) ? range.first() : INT64_MAX);
-    return complete(Kind::ChangeOwed, command);
+    if (!may_mark || !one_in(4)) return complete(Kind::ChangeOwed, command);
+    command.set_action(store::ChangeOwedCommand::MARK);
+    command.set_by("ann");
+    return complete(Kind::MarkOwed, command);
   }
 
   raft::Command mark() const {
@@ -100,7 +104,8 @@ raft::Command random_owed_command(const store::Reader& reader, Random& random, I
   }
   if (draw.entry.kind() == OwedEntry::UNLISTED && !draw.one_in(4)) return draw.list();
   if (draw.one_in(8)) return draw.adopt();
-  return draw.one_in(5) ? draw.mark() : draw.change();
+  const bool may_mark = cluster_version_of(read_cluster(reader).value()) >= kSafeDefaultsVersion;
+  return draw.one_in(5) ? draw.mark() : draw.change(may_mark);
 }
 
 }  // namespace dkron::state::testing_support

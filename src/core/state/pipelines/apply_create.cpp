@@ -245,14 +245,19 @@ Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
 }
 
 // A claim outlives its run, for as long as the ledger can show the time as missed.
-Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed) {
-  if (!run.has_scheduled_at() || run.superseded_by() != 0) return {};
-  const std::uint64_t uid = run.root().uid();
-  const Instant time = model::get_time(run.scheduled_at());
+Result<void> forget_old_claims(Txn& txn, std::uint64_t uid, Instant time) {
   DK_ASSIGN(const auto claimed, list_claimed_times(txn.batch(), uid));
   for (const Instant other : claimed) {
     if (time - other > kLedgerAgeLimit) txn.batch().erase(pipeline_time_key(uid, other));
   }
+  return {};
+}
+
+Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed) {
+  if (!run.has_scheduled_at() || run.superseded_by() != 0) return {};
+  const std::uint64_t uid = run.root().uid();
+  const Instant time = model::get_time(run.scheduled_at());
+  DK_TRY(forget_old_claims(txn, uid, time));
   store::PipelineTime row;
   row.set_group(run.root().group());
   row.set_is_claimed(is_claimed);

@@ -53,6 +53,14 @@ Result<void> record_resume(Txn& txn, const ResumePlan& plan, const std::string& 
 }
 
 // The job no longer needs attention for the run that a user has made up for.
+Result<void> show_marked_success(Txn& txn, const store::PipelineStep& step) {
+  DK_ASSIGN(auto job, txn.find_job(step.uid()));
+  if (!job || step.group() == 0 || job->state.status_group() != step.group()) return {};
+  job->state.set_status("success");
+  txn.put_state(job->definition, &job->state);
+  return {};
+}
+
 Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, StepId id,
                          Pipeline* pipeline) {
   DK_ASSIGN(auto step, pipeline->step(id));
@@ -64,11 +72,7 @@ Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, 
   DK_TRY(call_hooks(&Hooks::step_marked, txn, step.uid(), pipeline->run().root(),
                     model::get_time(pipeline->run().scheduled_at()),
                     model::get_time(command.now())));
-  DK_ASSIGN(auto job, txn.find_job(step.uid()));
-  if (!job || step.group() == 0 || job->state.status_group() != step.group()) return {};
-  job->state.set_status("success");
-  txn.put_state(job->definition, &job->state);
-  return {};
+  return show_marked_success(txn, step);
 }
 
 }  // namespace
@@ -111,6 +115,35 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
     DK_TRY(record_mark(txn, command, *marked, &*pipeline));
   DK_TRY(save_and_advance(txn, &*pipeline, model::get_time(command.now())));
   return accept(command.root());
+}
+
+Result<std::vector<std::uint64_t>> mark_all_steps(Txn& txn, const std::string& by,
+                                                  const std::string& reason, Instant now,
+                                                  Pipeline* pipeline) {
+  store::PipelineRun& run = pipeline->run();
+  std::vector<std::uint64_t> uids;
+  if (is_running(run)) return uids;
+  for (StepId id = 0; id < pipeline->graph().size(); ++id) {
+    const StepPhase phase = pipeline->phase(id);
+    if (phase == StepPhase::Succeeded || phase == StepPhase::LeftOut) continue;
+    DK_ASSIGN(const auto verdict, pipeline->judge(id));
+    DK_ASSIGN(auto step, pipeline->step(id));
+    if (verdict.phase == StepPhase::Triggered) {
+      count_as_success(reason, &step);
+      step.set_marked_by(by);
+      if (!step.has_finished_at()) model::set_time(step.mutable_finished_at(), now);
+      DK_TRY(pipeline->put(id, step));
+      uids.push_back(step.uid());
+    } else if (phase != StepPhase::NotNeeded) {
+      DK_TRY(pipeline->put(id, Pipeline::Verdict{StepPhase::NotNeeded}));
+    }
+    DK_TRY(show_blocked(txn, run, step.job(), ""));
+    DK_TRY(show_marked_success(txn, step));
+  }
+  if (!uids.empty() && uids.front() == run.root().uid()) DK_TRY(claim_time(txn, run, true));
+  DK_TRY(record_resume(txn, {}, by, pipeline));
+  DK_TRY(save_and_advance(txn, pipeline, now));
+  return uids;
 }
 
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,

@@ -370,13 +370,7 @@ class StepReopener {
     DK_ASSIGN(const bool is_running, has_uncounted_run(step));
     if (is_running) plan_.refusal = "the lost run of that step is still in progress";
     if (id == kRootStep) DK_TRY(update_root_values(&step));
-    step.set_outcome(store::RunSummary::SUCCESS);
-    step.set_mark_reason(choice_.request.mark_reason());
-    step.set_succeeded_runs(step.succeeded_runs() + 1);
-    step.clear_failed_runs();
-    step.clear_reason();
-    step.clear_blocked_by();
-    step.clear_is_replaced();
+    count_as_success(choice_.request.mark_reason(), &step);
     for (const auto& [name, value] : choice_.request.marked_values())
       (*step.mutable_values())[name] = value;
     marks_[id].is_affected = true;
@@ -502,6 +496,16 @@ Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipel
   choice.request.set_from_step(pipeline->graph()[id].job());
   choice.repeated = std::move(repeated);
   return reopen_steps(pipeline->reader(), choice, pipeline);
+}
+
+void count_as_success(const std::string& reason, store::PipelineStep* step) {
+  step->set_outcome(store::RunSummary::SUCCESS);
+  step->set_mark_reason(reason);
+  step->set_succeeded_runs(step->succeeded_runs() + 1);
+  step->clear_failed_runs();
+  step->clear_reason();
+  step->clear_blocked_by();
+  step->clear_is_replaced();
 }
 
 Result<void> wait_again(StepId id, Pipeline* pipeline) {

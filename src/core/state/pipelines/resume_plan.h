@@ -70,6 +70,9 @@ Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeli
 // The same for the replay of a step that has succeeded.
 Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipeline* pipeline);
 
+// Gives the row the outcome of a mark.
+void count_as_success(const std::string& reason, store::PipelineStep* step);
+
 // Has the step wait again, for those of its parents that are not done.
 Result<void> wait_again(StepId id, Pipeline* pipeline);
 

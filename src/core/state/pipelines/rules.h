@@ -44,6 +44,8 @@ Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
                                   const store::JobDefinition& after);
 // Whether the run's root stands for its scheduled time, which is then no longer missed.
 Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed);
+// Call it when `time` is claimed.
+Result<void> forget_old_claims(Txn& txn, std::uint64_t uid, Instant time);
 
 // apply_steps.cpp
 // Makes a new run a step of its root's pipeline run, or the root of a new one if the job has
@@ -140,6 +142,10 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command);
+// Marks every step of a finished run that is needed and has not succeeded. Returns their jobs.
+Result<std::vector<std::uint64_t>> mark_all_steps(Txn& txn, const std::string& by,
+                                                  const std::string& reason, Instant now,
+                                                  Pipeline* pipeline);
 // A replay that could not continue its pipeline run would leave the same steps for a resume.
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
                           Outcome* refusal);

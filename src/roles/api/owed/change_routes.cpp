@@ -1,4 +1,4 @@
-// POST /v1/owed/finish, cancel and dismiss.
+// POST /v1/owed/finish, cancel, dismiss and mark.
 #include <fmt/format.h>
 
 #include <memory>
@@ -49,8 +49,11 @@ Result<ChangeOwedCommand> read_owed_action(const JsonFields& fields,
   DK_ASSIGN(const auto reason, string_field(fields, "reason"));
   if (has_consent && action != ChangeOwedCommand::FINISH)
     return invalid("include_may_have_run applies only to finishing");
-  if (!reason.empty() && action != ChangeOwedCommand::DISMISS)
-    return invalid("reason applies only to dismissing");
+  if (action == ChangeOwedCommand::MARK) {
+    DK_TRY(model::check_required_reason("a mark", reason));
+  } else if (!reason.empty() && action != ChangeOwedCommand::DISMISS) {
+    return invalid("reason applies only to dismissing and marking");
+  }
   DK_TRY(model::check_optional_reason(reason));
   ChangeOwedCommand command;
   command.set_action(action);
@@ -89,7 +92,9 @@ class OwedWrites : public std::enable_shared_from_this<OwedWrites> {
         self->advance();
       });
     };
-    services_.control.submit(write_of(*exchange_, state::Kind::ChangeOwed, write.command), done);
+    const bool is_mark = write.command.action() == ChangeOwedCommand::MARK;
+    const state::Kind kind = is_mark ? state::Kind::MarkOwed : state::Kind::ChangeOwed;
+    services_.control.submit(write_of(*exchange_, kind, write.command), done);
   }
 
   void record(const std::string& job, const Result<std::string>& payload) {
@@ -167,6 +172,7 @@ void add_owed_change_routes(Router& router, const Services& services) {
   add("/v1/owed/finish", change_owed<ChangeOwedCommand::FINISH>);
   add("/v1/owed/cancel", change_owed<ChangeOwedCommand::CANCEL>);
   add("/v1/owed/dismiss", change_owed<ChangeOwedCommand::DISMISS>);
+  add("/v1/owed/mark", change_owed<ChangeOwedCommand::MARK>);
 }
 
 }  // namespace dkron::api

@@ -110,12 +110,11 @@ OwedNextStep advise_finish(const OwedGroup& group) {
   if (entry.is_partial() && !state::is_uncertain(entry))
     return advise_command("Fix the cause. To repeat it on all of its nodes, run ", finish);
   if (state::needs_consent(entry)) {
-    constexpr std::uint64_t kFewTimes = 10;  // A mark takes one time.
+    constexpr std::uint64_t kFewTimes = 10;
     return advise_command(
         fmt::format("Check whether the work was done. If so, {}; if not, run ",
                     group.times <= kFewTimes ? "mark it as done"
-                                             : "mark the times that other work waits for, and "
-                                               "dismiss the rest all at once"),
+                                             : "mark each job's times at once, with --all-steps"),
         finish);
   }
   if (entry.reason() == store::LedgerRow::DRAINED)

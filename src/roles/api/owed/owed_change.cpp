@@ -21,6 +21,7 @@ using store::ChangeOwedCommand;
 constexpr std::uint64_t kShownChangesLimit = 1'000;
 // Of entries and their steps, so that no command holds up the log.
 constexpr std::uint64_t kOwedRowsPerWrite = 500;
+static_assert(kOwedRowsPerWrite <= state::kMarkedTimesLimit);
 // The one entry of a job that fails often moves on while the user reads the plan.
 constexpr Duration kLatestDrift = minutes(5);
 
@@ -128,11 +129,18 @@ class OwedPlanner {
     if (request_.action() == ChangeOwedCommand::FINISH) {
       DK_ASSIGN(disabled_steps_, list_disabled_steps(view_.reader(), job.state));
     }
+    if (request_.action() == ChangeOwedCommand::MARK) {
+      DK_ASSIGN(graph_, state::read_current_graph(view_.reader(), job.state.name()));
+    }
     const std::uint64_t times_before = change_.times;
     bool was_changed = false;
     const auto add = [&](const OwedEntry& entry, bool follows) -> Result<bool> {
       DK_ASSIGN(const auto plan, plan_entry(job, running, entry));
-      if (plan.is_changed) add_range(job.state, entry, follows && was_changed);
+      if (plan.is_changed && request_.action() == ChangeOwedCommand::MARK) {
+        add_marked_ranges(job.state, entry);
+      } else if (plan.is_changed) {
+        add_range(job.state, entry, follows && was_changed, 1 + entry.steps());
+      }
       was_changed = plan.is_changed;
       const bool counts_one =
           entry.kind() == OwedEntry::LATEST && request_.action() != ChangeOwedCommand::DISMISS;
@@ -171,6 +179,7 @@ class OwedPlanner {
         return EntryPlan{false, true, "blocked", "is in progress; cancel its run first"};
       return EntryPlan{};
     }
+    if (request_.action() == ChangeOwedCommand::MARK) return plan_mark(job, running, entry);
     DK_ASSIGN(const auto plan, state::plan_finish(view_.reader(), job, running, entry, now_));
     EntryPlan shown = describe_finish(view_, job, entry, plan, request_.include_may_have_run());
     if (!shown.is_changed) return shown;
@@ -185,7 +194,51 @@ class OwedPlanner {
     return shown;
   }
 
-  void add_range(const store::JobState& job, const OwedEntry& entry, bool follows) {
+  // As for a single mark, the caller needs the right to run each job that it concerns.
+  Result<EntryPlan> plan_mark(const state::FoundJob& job, const state::TimesInProgress& running,
+                              const OwedEntry& entry) const {
+    if (entry.kind() == OwedEntry::UNLISTED || entry.kind() == OwedEntry::MERGED)
+      return EntryPlan{false, true, "blocked",
+                       "cannot be marked, because its times are not listed"};
+    DK_ASSIGN(const bool is_running, running.has(entry));
+    if (is_running)
+      return EntryPlan{false, true, "blocked", "is in progress; cancel its run first"};
+    DK_ASSIGN(const auto pipeline,
+              state::Pipeline::find(view_.reader(),
+                                    state::pipeline_root(job.state.uid(), entry.pipeline_run())));
+    const state::PipelineGraph& graph = pipeline ? pipeline->graph() : *graph_;
+    const state::StepId steps = entry.is_root_only() ? 1 : graph.size();
+    for (state::StepId id = 0; id < steps; ++id) {
+      const bool is_done = pipeline && pipeline->phase(id) == state::StepPhase::Succeeded;
+      if (!is_done && !view_.may_run(graph[id].job()))
+        return EntryPlan{false, true, "blocked",
+                         "has the step " + view_.name_of(graph[id].job()) +
+                             ", which you may not run; ask its owner to mark it"};
+    }
+    return EntryPlan{true, false, "mark",
+                     steps > 1 ? "counts as done with all of its steps" : "counts as done"};
+  }
+
+  // A mark visits each step of each time, so a long entry takes several commands.
+  void add_marked_ranges(const store::JobState& job, const OwedEntry& entry) {
+    const std::uint64_t steps = std::max<std::uint64_t>(entry.steps(), graph_->size());
+    const auto further_times =
+        static_cast<std::int64_t>(std::max<std::uint64_t>(kOwedRowsPerWrite / steps, 1) - 1);
+    for (std::optional rest = entry; rest;) {
+      const std::int64_t last =
+          entry.kind() == OwedEntry::TIMES && std::cmp_greater(rest->count(), further_times)
+              ? rest->first() + further_times * rest->interval_ns()
+              : rest->last();
+      const OwedEntry part = state::times_within(*rest, 0, last).value();
+      const std::uint64_t rows = state::count_times_to_finish(part) * steps;
+      if (rows_ + rows > kOwedRowsPerWrite) rows_ = kOwedRowsPerWrite;
+      add_range(job, part, false, rows);
+      rest = state::times_within(*rest, last + 1, INT64_MAX);
+    }
+  }
+
+  void add_range(const store::JobState& job, const OwedEntry& entry, bool follows,
+                 std::uint64_t rows) {
     auto& writes = change_.writes;
     if (writes.empty() || writes.back().job != job.name() || rows_ >= kOwedRowsPerWrite ||
         writes.back().command.ranges_size() == state::kOwedRangesLimit) {
@@ -193,7 +246,7 @@ class OwedPlanner {
       writes.back().command.set_uid(job.uid());
       rows_ = 0;
     }
-    rows_ += 1 + entry.steps();
+    rows_ += rows;
     auto& ranges = *writes.back().command.mutable_ranges();
     if (!follows || ranges.empty() || ranges.rbegin()->kind() != entry.kind()) {
       ranges.Add()->set_kind(entry.kind());
@@ -210,6 +263,7 @@ class OwedPlanner {
   JsonWriter json_ = JsonWriter::array();
   std::uint64_t rows_ = 0;                   // Of the last write.
   std::vector<std::string> disabled_steps_;  // Of the job that is being planned.
+  state::PipelineGraphPtr graph_;            // The same.
 };
 
 }  // namespace

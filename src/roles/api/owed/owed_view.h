@@ -19,6 +19,9 @@ class OwedView {
 
   const store::Reader& reader() const { return reader_; }
   bool is_shown(const std::string& job) const;
+  bool may_run(const std::string& job) const {
+    return auth::may(caller_, auth::Capability::Run, job);
+  }
   std::string name_of(const std::string& job) const { return is_shown(job) ? job : "(hidden)"; }
   const PastOutage* outage_of(const state::OwedEntry& entry) const;
   bool was_lost_in_outage(const state::OwedEntry& entry) const;

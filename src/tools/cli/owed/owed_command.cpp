@@ -64,7 +64,14 @@ constexpr std::array kOwedDismissOptions{
     kOwedYes,
     Option{"reason", Type::String, "", "Why the work is not needed, in at most 500 bytes"}};
 constexpr std::array kOwedMarkOptions{
-    kApiAddr, kOwedDryRun,
+    kApiAddr,
+    kOwedSince,
+    kOwedUntil,
+    kOwedCause,
+    kOwedDryRun,
+    kOwedYes,
+    Option{"all-steps", Type::Bool, "",
+           "Mark all that is left of each time's pipeline, and start nothing"},
     Option{"reason", Type::String, "", "How the work was done, in at most 500 bytes. Required."},
     Option{"include-may-have-run", Type::Bool, "",
            "Start the steps below it even if they may have run"},
@@ -309,11 +316,9 @@ struct OwedVerb {
   std::string result;
 };
 
-Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
-  if (flags.is_on("all") && !flags.positional.empty())
-    return usage_error("--all cannot be used with a job name");
-  const ApiClient client = client_of(flags);
-  DK_ASSIGN(json::object request, read_owed_flags(flags, client));
+// `request` selects the times.
+Result<Reply> change_selected_work(const Flags& flags, const ApiClient& client,
+                                   const OwedVerb& verb, json::object request) {
   request["all"] = flags.is_on("all");
   request["include_may_have_run"] = flags.is_on("include-may-have-run");
   if (flags.has("reason")) request["reason"] = flags.get("reason", {});
@@ -352,6 +357,14 @@ Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
   return reply;
 }
 
+Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
+  if (flags.is_on("all") && !flags.positional.empty())
+    return usage_error("--all cannot be used with a job name");
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(json::object selection, read_owed_flags(flags, client));
+  return change_selected_work(flags, client, verb, std::move(selection));
+}
+
 // A date stands for the only time that the job owes on that day.
 Result<std::string> read_marked_time(const ApiClient& client, const std::string& job,
                                      const std::string& text) {
@@ -365,28 +378,91 @@ Result<std::string> read_marked_time(const ApiClient& client, const std::string&
   return invalid("job " + job + " does not owe exactly one time on that day; give the time too");
 }
 
-Result<Reply> mark_owed_time(const Flags& flags) {
-  if (!flags.has("reason")) return usage_error("--reason is required");
-  const std::string& job = flags.positional.front();
-  const bool is_dry_run = flags.is_on("dry-run");
+// Without a time, the job must owe only one.
+Result<json::object> mark_one_time(const Flags& flags, const ApiClient& client,
+                                   const std::string& time) {
   DK_ASSIGN(const auto values, read_pairs_flag(flags, "value"));
   json::object request{{"reason", flags.get("reason", {})},
                        {"values", values},
                        {"include_may_have_run", flags.is_on("include-may-have-run")},
-                       {"dry_run", is_dry_run}};
-  const ApiClient client = client_of(flags);
-  if (flags.positional.size() > 1) {
-    DK_ASSIGN(request["time"], read_marked_time(client, job, flags.positional[1]));
-  }
-  DK_ASSIGN(const auto response,
-            client.ask("POST", job_path(job) + "/mark", json::serialize(request)));
+                       {"dry_run", flags.is_on("dry-run")}};
+  if (!time.empty()) request["time"] = time;
+  DK_ASSIGN(const auto response, client.ask("POST", job_path(flags.positional.front()) + "/mark",
+                                            json::serialize(request)));
   if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   print_warning_of(response);
   DK_ASSIGN(auto marked, object_from(response.body));
-  marked["dry_run"] = is_dry_run;
-  return Reply{.data = marked,
-               .text = "job " + job + (is_dry_run ? " would be" : "") + " marked as done for " +
-                       time_of(marked, "time")};
+  marked["dry_run"] = flags.is_on("dry-run");
+  return marked;
+}
+
+std::string describe_mark(const json::object& marked) {
+  return "job " + text_of(marked, "job") + (is_true(marked, "dry_run") ? " would be" : "") +
+         " marked as done for " + time_of(marked, "time");
+}
+
+// Each mark can start later steps, so each is a request of its own.
+Result<Reply> mark_step_for_times(const Flags& flags, const ApiClient& client,
+                                  const json::object& selection) {
+  constexpr std::size_t kTimesLimit = 1'000;
+  DK_ASSIGN(const auto entries, fetch_owed(client, owed_list_path(selection) + "&consistent=true"));
+  std::vector<Instant> times;
+  for (const json::value& value : entries) {
+    const json::object& entry = value.get_object();
+    const Instant last = instant_of(entry, "last");
+    const auto further = static_cast<std::int64_t>(
+        text_of(entry, "must_succeed") == "latest" ? 0 : owed_number(entry, "count") - 1);
+    const Duration interval =
+        (last - instant_of(entry, "first")) / std::max<std::int64_t>(further, 1);
+    for (std::int64_t back = further; back >= 0 && times.size() <= kTimesLimit; --back)
+      times.push_back(last - back * interval);
+  }
+  if (times.size() > kTimesLimit)
+    return invalid(
+        "one step can be marked for at most 1000 times at once; choose a shorter "
+        "period, or add --all-steps");
+  if (times.empty()) print_line("Nothing to mark.");
+  if (!times.empty() && ::isatty(STDIN_FILENO) != 0 && !flags.is_on("yes") &&
+      !flags.is_on("dry-run"))
+    DK_TRY(confirm_bulk("mark " + count_text(times.size(), "time") + " as done"));
+  json::array marks;
+  for (const Instant time : times) {
+    DK_ASSIGN(auto marked, mark_one_time(flags, client, format_rfc3339(time)));
+    print_line(describe_mark(marked));
+    marks.push_back(std::move(marked));
+  }
+  return Reply{.data = json::object{{"marks", std::move(marks)}}};
+}
+
+Result<Reply> mark_owed_times(const Flags& flags) {
+  if (!flags.has("reason")) return usage_error("--reason is required");
+  const bool has_range = flags.has("since") || flags.has("until") || flags.has("cause");
+  if (has_range && flags.positional.size() > 1)
+    return usage_error("a time cannot be used with --since, --until or --cause");
+  const std::string& name = flags.positional.front();
+  const ApiClient client = client_of(flags);
+  std::string time;
+  if (flags.positional.size() > 1) {
+    DK_ASSIGN(time, read_marked_time(client, name, flags.positional[1]));
+  }
+  if (!has_range && !flags.is_on("all-steps")) {
+    DK_ASSIGN(const auto marked, mark_one_time(flags, client, time));
+    return Reply{.data = marked, .text = describe_mark(marked)};
+  }
+  DK_ASSIGN(json::object selection, read_owed_flags(flags, client));
+  if (!time.empty()) {
+    DK_ASSIGN(const auto span, read_owed_span(client, {name}, time));
+    selection = {{"since", format_rfc3339(span.first)}, {"until", format_rfc3339(span.last)}};
+    selection["jobs"].emplace_array().emplace_back(name);
+  }
+  DK_ASSIGN(const auto job, object_from(client.call("GET", job_path(name))));
+  const bool is_in_pipeline = !text_of(job, "parent_job").empty() ||
+                              !array_in(job, "parents").empty() ||
+                              !array_in(job, "dependent_jobs").empty();
+  if (!flags.is_on("all-steps") &&
+      (is_in_pipeline || flags.has("value") || flags.is_on("include-may-have-run")))
+    return mark_step_for_times(flags, client, selection);
+  return change_selected_work(flags, client, {"mark", "mark", "Marked"}, std::move(selection));
 }
 
 Command owed_change_command(const OwedVerb& verb, const char* summary, const char* description,
@@ -435,13 +511,18 @@ Command owed_command() {
        .rules = {{"closed", FlagRule::Kind::Excludes, "since"},
                  {"closed", FlagRule::Kind::Excludes, "cause"},
                  {"closed", FlagRule::Kind::Excludes, "until"}}},
-      {"mark",
-       "Accept work that was done in another way",
-       "Counts one scheduled time of a job or step as a success: later steps start, and needs and\n"
-       "deadlines are met. TIME is in the job's time zone, and optional if it owes only one.",
-       {"JOB [TIME]", "expected a job name and an optional time"},
-       kOwedMarkOptions,
-       mark_owed_time}};
+      {.name = "mark",
+       .summary = "Accept work that was done in another way",
+       .description =
+           "Counts a scheduled time of a job or step as a success: later steps start, and needs "
+           "and\ndeadlines are met. TIME is in the job's time zone, and optional if it owes only "
+           "one.\nWith --since, --until, --cause or --all-steps, it marks all owed times that "
+           "match.",
+       .operands = {"JOB [TIME]", "expected a job name and an optional time"},
+       .options = kOwedMarkOptions,
+       .run = mark_owed_times,
+       .rules = {{"all-steps", FlagRule::Kind::Excludes, "value"},
+                 {"all-steps", FlagRule::Kind::Excludes, "include-may-have-run"}}}};
   return group;
 }
 
