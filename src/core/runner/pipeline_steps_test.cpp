@@ -243,6 +243,38 @@ TEST_F(PipelineSteps, any_parent_triggers_a_run_in_a_backfill_and_a_canceled_one
   EXPECT_EQ(state::find_backfill(bench_.store.reader(), 1).value()->failed(), 1U);
 }
 
+TEST_F(PipelineSteps, each_part_is_done_once_with_the_values_of_its_own_branch) {
+  step("d", "bc", kAnyParent);
+  step("e", "d");
+  run("a");
+  end("a");
+  end("c", with_value("k", "c"));
+  end("b", with_value("k", "b"));
+  EXPECT_EQ(last_values().at("k"), "b");
+  end("d");
+  fail("de");
+  resume_run();
+  EXPECT_EQ(open_runs("d").at(0).step().received().at("k"), "b");
+  EXPECT_EQ(open_runs("e").at(0).step().received().at("k"), "c");
+  end("dee");
+  EXPECT_EQ(started(), "abcddedee");
+  EXPECT_TRUE(state::has_succeeded(pipeline().run()));
+}
+
+TEST_F(PipelineSteps, the_late_success_of_a_parent_leaves_its_part_for_a_resume) {
+  step("d", "bc", kAnyParent);
+  run("a");
+  end("abd");
+  const std::int64_t group = open_runs("c").at(0).group();
+  end("c", "lost: true");
+  report("c", group, "success: true");
+  EXPECT_EQ(attention(), "d");
+  resume_run();
+  end("d");
+  EXPECT_EQ(started(), "abcdd");
+  EXPECT_EQ(attention(), "");
+}
+
 TEST_F(PipelineSteps, a_late_success_does_not_hide_the_failure_of_another_parent) {
   step("h", "bc", kAnyParent + " on_parent: 'failure'");
   run("a");

@@ -55,7 +55,7 @@ class RepeatPromise final : public PipelinePromise {
         known.has_succeeded = false;
       if (is_named || is_replayed || request.include_may_have_run()) known.last_group = 0;
       // A repeating step may still be launched for parents that had not finished.
-      if (known.has_succeeded && t.before.is_finished())
+      if (known.has_succeeded && t.before.is_finished() && step.row.parts().empty())
         t.expect(step.is(RunSummary::SUCCESS), name, "a resume reopens a step that has succeeded");
     }
   }
@@ -216,7 +216,8 @@ class InheritancePromise final : public PipelinePromise {
       if (!run.repeats().empty()) {
         check_replay(t, name, run);
       } else if (name != t.after.run.job()) {
-        check_values(t, name, received);
+        // A part prefers the values of its own parent, which tests/checker judges.
+        if (run.step().part() == 0) check_values(t, name, received);
         check_default(t, name, run);
       }
     }

@@ -43,7 +43,9 @@ class OutcomePromise final : public PipelinePromise {
       if (t.before.steps.empty() || t.is_resume() || t.is_recall()) continue;
       const StepRows& earlier = t.before.steps.at(name);
       if (!earlier.has_outcome() || earlier.may_have_run()) continue;
-      const bool may_run_again = step.repeats && !t.before.is_finished();
+      // The late success of a parent leaves a part undone.
+      const bool may_run_again =
+          step.repeats && (!t.before.is_finished() || step.row.reason() == LedgerRow::PARENT_LOST);
       t.expect(may_run_again || step.is(earlier.row.outcome()), name,
                "a step gets a second outcome");
     }

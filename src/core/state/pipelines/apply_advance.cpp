@@ -10,6 +10,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/steps/missing_values.h"
+#include "core/state/pipelines/steps/parts.h"
 #include "core/state/runs/rules.h"
 #include "core/state/start/facts.h"
 #include "domain/model/rows.h"
@@ -110,12 +111,17 @@ class StepSweep {
     // A run that was recalled for an earlier, lost resume must not stand for this one.
     DK_ASSIGN(auto state, txn_.read<store::JobState>(store::keys::state(graph_[id].uid())));
     DK_TRY(take_recalled_trigger(txn_, pipeline_.run().root(), change_.now, &state));
-    DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
-    DK_TRY(trigger(id, triggers));
+    DK_ASSIGN(const bool has_due_parts, pipeline_.has_parts(id) ? trigger_due_parts(id) : false);
+    if (!has_due_parts) {
+      DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
+      DK_TRY(trigger(id, triggers));
+    }
+    if (is_untriggered(pipeline_.phase(id))) return {};  // The entry's budget has ended.
     return claim_by_request(change_of(id), &pipeline_);
   }
 
   Result<void> trigger_repeating(StepId id) {
+    if (pipeline_.has_parts(id)) return trigger_due_parts(id).transform([](bool) {});
     DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
     DK_ASSIGN(auto step, pipeline_.step(id));
     if (triggers < step.triggers()) {  // A late result has changed the outcome of a parent.
@@ -130,28 +136,43 @@ class StepSweep {
     return {};
   }
 
-  Result<void> trigger(StepId id, std::uint32_t triggers) {
+  // Returns whether any was due.
+  Result<bool> trigger_due_parts(StepId id) {
+    DK_ASSIGN(const auto step, pipeline_.step(id));
+    DK_ASSIGN(const auto due, list_due_parts(pipeline_, id, step));
+    for (const PartId part : due) {
+      if (part != due.front()) DK_TRY(flush_triggers());
+      if (!take_budget()) break;
+      DK_TRY(trigger(id, 0, part));
+    }
+    return !due.empty();
+  }
+
+  Result<void> trigger(StepId id, std::uint32_t triggers, PartId part = 0) {
     DK_ASSIGN(auto step, pipeline_.step(id));
     step.set_triggers(triggers);
-    if (pipeline_.run().stop() == PipelineRun::RESTORED) {
-      step.set_outcome(store::RunSummary::SKIPPED);
-      step.set_reason(store::LedgerRow::RESTORED);
-      DK_TRY(record_unstarted_step(txn_, pipeline_.run(), skipped_step(step.job(), step.reason()),
+    store::PipelineStep& own = part != 0 ? *step.add_parts() : step;
+    own.set_part(part);
+    const PipelineRun::Stop stop = pipeline_.run().stop();
+    const bool starts = stop != PipelineRun::RESTORED && stop != PipelineRun::AT_LIMIT;
+    if (starts) {
+      if (own.open_runs() == 0) own.clear_group();
+      own.set_open_runs(own.open_runs() + 1);
+      follow_up_.add_children(step.job());
+      if (follow_up_.children_size() == kChildrenPerFollowUp) DK_TRY(flush_triggers());
+    } else if (stop == PipelineRun::RESTORED) {
+      own.set_outcome(store::RunSummary::SKIPPED);
+      own.set_reason(store::LedgerRow::RESTORED);
+      DK_TRY(record_unstarted_step(txn_, pipeline_.run(), skipped_step(step.job(), own.reason()),
                                    change_.now));
-      return pipeline_.put(id, std::move(step));
+    } else {
+      own.set_outcome(store::RunSummary::SKIPPED);
+      own.set_reason(store::LedgerRow::ACTIVE_RUNS);
+      own.set_never_started(true);
     }
-    if (pipeline_.run().stop() == PipelineRun::AT_LIMIT) {
-      step.set_outcome(store::RunSummary::SKIPPED);
-      step.set_reason(store::LedgerRow::ACTIVE_RUNS);
-      step.set_never_started(true);
-      return pipeline_.put(id, std::move(step));
-    }
-    if (step.open_runs() == 0) step.clear_group();
-    step.set_open_runs(step.open_runs() + 1);
-    follow_up_.add_children(step.job());
-    if (follow_up_.children_size() == kChildrenPerFollowUp) DK_TRY(flush_triggers());
+    if (part != 0) derive_from_parts(&step);
     DK_TRY(pipeline_.put(id, std::move(step)));
-    return claim_by_parents(change_of(id), &pipeline_);
+    return starts ? claim_by_parents(change_of(id), &pipeline_) : Result<void>();
   }
 
   Result<void> flush_triggers() {
@@ -161,6 +182,8 @@ class StepSweep {
   }
 
   Result<void> cancel(StepId id) {
+    if (graph_.follows(id, true) && !is_untriggered(pipeline_.phase(id)))
+      DK_TRY(skip_due_parts(id, store::LedgerRow::CANCELED, &pipeline_));
     const StepPhase phase = pipeline_.phase(id);
     if (phase > StepPhase::Started || pipeline_.has(id, StepFlag::IsCanceling) || !take_budget())
       return {};

@@ -5,6 +5,7 @@
 #include "core/state/features.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
+#include "core/state/pipelines/steps/parts.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/late_outcome.h"
 #include "core/state/runs/open_run.h"
@@ -55,7 +56,9 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(lost)));
   const auto id = pipeline ? pipeline->graph().find(lost.job_name()) : std::nullopt;
   if (!id) return {};
-  DK_ASSIGN(auto step, pipeline->step(*id));
+  DK_ASSIGN(auto whole, pipeline->step(*id));
+  auto* part = pipeline->has_parts(*id) ? find_part_of_run(lost.group(), &whole) : nullptr;
+  store::PipelineStep& step = part != nullptr ? *part : whole;
   const std::int64_t deciding = step.open_runs() > 0 ? step.deciding_group() : step.group();
   if (deciding != lost.group() || !step.marked_by().empty()) return {};
   DK_ASSIGN(const bool is_outdated, is_outdated_cleanup(*pipeline, *id, lost.group()));
@@ -75,7 +78,12 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   }
   *step.mutable_finished_at() = result.finished_at();
   for (const auto& [name, value] : result.values()) (*step.mutable_values())[name] = value;
-  DK_TRY(pipeline->put(*id, std::move(step)));
+  if (part != nullptr) derive_from_parts(&whole);
+  DK_TRY(pipeline->put(*id, std::move(whole)));
+  for (const StepId child : pipeline->graph().children(*id)) {
+    if (is_success && pipeline->has(child, StepFlag::Done))
+      DK_TRY(skip_due_parts(child, store::LedgerRow::PARENT_LOST, &*pipeline));
+  }
   const Instant now = model::get_time(result.now());
   if (!is_success || version < kWithdrawnHandlersVersion)
     return save_and_advance(txn, &*pipeline, now, id);

@@ -56,6 +56,15 @@ Result<std::optional<store::PipelineRun>> take_over_time(Txn& txn, const store::
   return earlier;
 }
 
+bool can_have_parts(const PipelineGraph& graph) {
+  bool is_any_repeating = false;
+  for (StepId id = 0; id < graph.size(); ++id) {
+    if (graph.count_parts(id) > kPartsLimit) return false;
+    is_any_repeating |= graph.is_repeating(id);
+  }
+  return is_any_repeating;
+}
+
 Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
                               store::OpenGroup root) {
   store::PipelineRun run;
@@ -79,6 +88,7 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
     DK_ASSIGN(graph, read_current_graph(txn.batch(), definition.name()));
     txn.put(graph_key(root.uid(), run.graph_id()), graph->row());
   }
+  run.set_has_parts(version >= kSafeDefaultsVersion && can_have_parts(*graph));
   return Pipeline(txn.batch(), std::move(run), std::move(graph));
 }
 
@@ -117,6 +127,7 @@ Result<bool> begin_at_step(Txn& txn, const std::string& step, Pipeline pipeline)
   store::PipelineRun& run = pipeline.run();
   run.set_is_backfill(true);
   run.set_from_step(step);
+  run.clear_has_parts();  // The steps that it leaves out have no runs that could be their sources.
   const PipelineGraph& graph = pipeline.graph();
   const auto first = graph.find(step);
   if (!first) return false;

@@ -8,6 +8,7 @@
 
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
+#include "core/state/pipelines/steps/parts.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
@@ -134,6 +135,8 @@ class ReportedSteps {
     if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() || is_too_early ||
         (has_succeeded && !is_counted && !graph_.is_repeating(id)) || (!is_success && is_outdated))
       return false;
+    // The part has its result already.
+    if (pipeline_.has_parts(id) && find_part_of_run(reported.group, &step) != nullptr) return true;
     DK_TRY(use_trigger(reported, &step));
     if (!is_counted) {
       if (!graph_.is_repeating(id)) step.clear_failed_runs();

@@ -123,13 +123,15 @@ Result<std::vector<std::uint64_t>> mark_all_steps(Txn& txn, const std::string& b
   store::PipelineRun& run = pipeline->run();
   std::vector<std::uint64_t> uids;
   if (is_running(run)) return uids;
+  ResumeRequest mark;
+  mark.set_mark_reason(reason);
   for (StepId id = 0; id < pipeline->graph().size(); ++id) {
     const StepPhase phase = pipeline->phase(id);
     if (phase == StepPhase::Succeeded || phase == StepPhase::LeftOut) continue;
     DK_ASSIGN(const auto verdict, pipeline->judge(id));
     DK_ASSIGN(auto step, pipeline->step(id));
     if (verdict.phase == StepPhase::Triggered) {
-      count_as_success(reason, &step);
+      DK_TRY(count_as_success(*pipeline, id, mark, &step));
       step.set_marked_by(by);
       if (!step.has_finished_at()) model::set_time(step.mutable_finished_at(), now);
       DK_TRY(pipeline->put(id, step));
@@ -178,7 +180,7 @@ Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDef
 Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline) {
   if (!is_unsuccessful(pipeline->phase(id))) return {};
   Pipeline resumed = *pipeline;
-  DK_ASSIGN(const auto plan, reopen_one_step(id, true, &resumed));
+  DK_ASSIGN(const auto plan, reopen_one_step(id, 0, true, &resumed));
   if (plan.jobs.empty()) return {};
   *pipeline = std::move(resumed);
   return record_resume(txn, plan, "unknown", pipeline);

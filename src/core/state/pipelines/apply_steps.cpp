@@ -7,6 +7,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/step_context.h"
+#include "core/state/pipelines/steps/parts.h"
 #include "core/state/pipelines/triggers/child_triggers.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/reasons.h"
@@ -29,21 +30,6 @@ Result<bool> has_graphs(Txn& txn) {
       [](ClusterVersion v) { return v >= kPipelineGraphVersion; });
 }
 
-// Of several runs of a repeating step, the one with the highest rank gives the outcome.
-int rank_of_end(const store::PipelineStep& end) {
-  // No run has ended yet. Version 9 could judge a step before it triggered it.
-  if (end.outcome() == RunSummary::WAITING || end.outcome() == RunSummary::BLOCKED ||
-      end.outcome() == RunSummary::NOT_NEEDED ||
-      (end.outcome() == RunSummary::SKIPPED && end.reason() == LedgerRow::NONE))
-    return 0;
-  // Another run of the same step may be the reason.
-  if (end.is_replaced() || end.reason() == LedgerRow::CONCURRENCY ||
-      end.reason() == LedgerRow::RESTORED)
-    return 1;
-  if (end.outcome() == RunSummary::SUCCESS) return 2;
-  return end.reason() != LedgerRow::NONE ? 3 : 4;
-}
-
 // A step that does not repeat has two runs only if the lost servers of a recovery had resumed it.
 bool gives_outcome(const store::PipelineStep& end, const store::PipelineStep& step,
                    bool is_repeating) {
@@ -51,14 +37,25 @@ bool gives_outcome(const store::PipelineStep& end, const store::PipelineStep& st
   return rank_of_end(end) >= rank_of_end(step) && (end.is_lost() || !step.is_lost());
 }
 
-// `end` describes the run that has ended, as if it were the step's only one.
-Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant now, StepId id,
-                            Pipeline* pipeline) {
-  DK_ASSIGN(auto step, pipeline->step(id));
+// Returns false if no part was waiting for that run.
+bool end_part(const store::PipelineStep& end, Instant now, store::PipelineStep* step) {
+  store::PipelineStep* part =
+      end.group() != 0 ? find_part_of_run(end.group(), step) : find_triggered_part(step);
+  if (part == nullptr || part->open_runs() == 0) return false;
+  const PartId number = part->part();
+  *part = end;
+  part->set_part(number);
+  model::set_time(part->mutable_finished_at(), now);
+  derive_from_parts(step);
+  return true;
+}
+
+void count_ended_run(const store::PipelineStep& end, Instant now, bool is_repeating,
+                     store::PipelineStep& step) {
   step.set_open_runs(std::max(step.open_runs(), 1U) - 1);
   if (phase_of(end) == StepPhase::Succeeded) step.set_succeeded_runs(step.succeeded_runs() + 1);
   if (phase_of(end) == StepPhase::Failed) step.set_failed_runs(step.failed_runs() + 1);
-  if (gives_outcome(end, step, pipeline->graph().is_repeating(id))) {
+  if (gives_outcome(end, step, is_repeating)) {
     step.set_outcome(end.outcome());
     step.set_reason(end.reason());
     step.clear_blocked_by();
@@ -67,11 +64,18 @@ Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant no
     step.set_never_started(end.never_started());
     step.set_deciding_group(end.group());
   }
-  if (end.group() != 0 &&
-      (pipeline->graph().is_repeating(id) || end.group() == step.deciding_group()))
+  if (end.group() != 0 && (is_repeating || end.group() == step.deciding_group()))
     *step.mutable_values() = end.values();
   if (step.open_runs() == 0) step.set_group(step.deciding_group());
   model::set_time(step.mutable_finished_at(), now);
+}
+
+// `end` describes the run that has ended, as if it were the step's only one.
+Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant now, StepId id,
+                            Pipeline* pipeline) {
+  DK_ASSIGN(auto step, pipeline->step(id));
+  if (!pipeline->has_parts(id) || !end_part(end, now, &step))
+    count_ended_run(end, now, pipeline->graph().is_repeating(id), step);
   if (id == kRootStep && step.never_started() && pipeline->run().resumes() > 0)
     DK_TRY(claim_time(txn, pipeline->run(), false));
   store::Root ended;
@@ -133,6 +137,22 @@ Result<void> add_untriggered_run(Txn& txn, const store::OpenGroup& run, StepId i
   if (!expects_trigger) step.set_triggers(triggers);
   step.set_open_runs(step.open_runs() + 1);
   return pipeline->put(id, std::move(step));
+}
+
+// Triggers the part that a replay repeats. Returns false if the replay names none that is missing.
+Result<bool> trigger_replayed_part(const store::OpenGroup& run, StepId id, Pipeline* pipeline) {
+  const PartId number = run.step().part();
+  if (!pipeline->has_parts(id) || number == 0 || number > pipeline->graph().count_parts(id))
+    return false;
+  DK_ASSIGN(auto step, pipeline->step(id));
+  if (find_part(step, number) != nullptr) return false;
+  store::PipelineStep& part = *step.add_parts();
+  part.set_part(number);
+  part.set_open_runs(1);
+  part.set_group(run.group());
+  derive_from_parts(&step);
+  DK_TRY(pipeline->put(id, std::move(step)));
+  return true;
 }
 
 // What made the job need attention is out of date.
@@ -241,14 +261,22 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   if (!pipeline) return begin_step_without_root(txn, *state, run);
   const auto id = pipeline->graph().find(definition.name());
   if (!id) return {};
-  const bool was_triggered = is_open(pipeline->phase(*id)) && !run->is_recalled();
-  if (!was_triggered) DK_TRY(add_untriggered_run(txn, *run, *id, state, &*pipeline));
+  DK_ASSIGN(const bool replays_part, trigger_replayed_part(*run, *id, &*pipeline));
+  const bool was_triggered = is_open(pipeline->phase(*id)) && !run->is_recalled() && !replays_part;
+  if (!was_triggered && !replays_part)
+    DK_TRY(add_untriggered_run(txn, *run, *id, state, &*pipeline));
   if (pipeline->run().finishes_owed()) run->set_finishes_owed(true);
   DK_TRY(unblock_by_backfill(txn, pipeline->run(), state));
   DK_ASSIGN(auto step, pipeline->step(*id));
   step.set_uid(definition.uid());
   step.set_group(run->group());
-  if (run->has_step()) {  // A replay.
+  const bool is_replay = run->has_step();
+  auto* part = was_triggered && pipeline->has_parts(*id) ? find_triggered_part(&step) : nullptr;
+  if (part != nullptr) {
+    part->set_group(run->group());
+    run->mutable_step()->set_part(part->part());
+  }
+  if (is_replay) {
     run->mutable_step()->clear_is_detached();
     run->mutable_step()->set_has_children(!pipeline->graph().children(*id).empty());
   } else {

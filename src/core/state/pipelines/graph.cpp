@@ -176,6 +176,11 @@ PipelineGraph::PipelineGraph(store::PipelineGraph row)
         !step.needs_any() && (step.parents_size() > 1 || !step.outside_parent().empty());
     links_[id].is_repeating =
         !is_finally(id) && !is_join && (step.parents_size() > 1 || is_repeating(step.parents(0)));
+    if (is_repeating(id)) {
+      links_[id].parts = 0;
+      for (const StepId parent : step.parents())
+        links_[id].parts = std::min(links_[id].parts + count_parts(parent), kPartsLimit + 1);
+    }
     links_[id].is_cleanup =
         is_finally(id) ||
         std::ranges::all_of(step.parents(), [this](StepId parent) { return is_cleanup(parent); });

@@ -20,6 +20,7 @@ namespace dkron::state {
 // The position of a step in its graph. Each step comes after its parents.
 using StepId = std::uint32_t;
 inline constexpr StepId kRootStep = 0;
+inline constexpr std::uint32_t kPartsLimit = 64;  // Part of the replicated semantics.
 
 class PipelineGraph {
  public:
@@ -48,6 +49,8 @@ class PipelineGraph {
   bool is_reachable(StepId id) const { return links_[id].is_reachable; }
   // Whether it can run several times: once for each run of a parent.
   bool is_repeating(StepId id) const { return links_[id].is_repeating; }
+  // How often it can run. Any number above kPartsLimit only means "more".
+  std::uint32_t count_parts(StepId id) const { return links_[id].parts; }
   // Whether it runs after a parent's run that ended in this way.
   bool follows(StepId id, bool has_succeeded) const;
   // False for an unrelated job that has taken the name of a deleted step.
@@ -56,6 +59,7 @@ class PipelineGraph {
  private:
   struct Links {
     std::vector<StepId> children;
+    std::uint32_t parts = 1;
     bool is_cleanup = false;
     bool is_repeating = false;
     bool is_reachable = true;

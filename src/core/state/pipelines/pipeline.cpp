@@ -29,6 +29,15 @@ int rank_of_verdict(StepPhase verdict) {
   return static_cast<int>(std::ranges::find(kOrder, verdict) - kOrder.begin());
 }
 
+bool has_only_runs_of_parts(const store::PipelineStep& step) {
+  const auto count = [&step](auto matches) {
+    return std::ranges::count_if(step.parts(), matches, phase_of);
+  };
+  return count(is_open) == step.open_runs() &&
+         count([](auto phase) { return phase == StepPhase::Succeeded; }) == step.succeeded_runs() &&
+         count([](auto phase) { return phase == StepPhase::Failed; }) == step.failed_runs();
+}
+
 }  // namespace
 
 StepPhase phase_of(const store::PipelineStep& step) {
@@ -273,6 +282,7 @@ Result<std::uint32_t> Pipeline::count_triggers(StepId id) const {
 
 Result<void> Pipeline::put(StepId id, store::PipelineStep step) {
   DK_ASSIGN(const auto* before, load(id));
+  if (has_parts(id) && !has_only_runs_of_parts(step)) run_.clear_has_parts();
   run_.set_open_runs(run_.open_runs() - std::min(run_.open_runs(), before->open_runs()) +
                      step.open_runs());
   set_byte(id, (byte(id) & ~kPhaseBits) | static_cast<unsigned>(phase_of(step)));
@@ -319,14 +329,28 @@ void Pipeline::reset(StepId id, StepPhase new_phase) {
   changed_[id] = false;
 }
 
+Result<void> Pipeline::request(StepId id, store::PipelineStep done) {
+  DK_ASSERT(done.open_runs() == 0);
+  done.set_job(graph()[id].job());
+  done.set_uid(graph()[id].uid());
+  done.clear_outcome();
+  done.clear_is_replaced();
+  reset(id, StepPhase::Waiting);
+  DK_TRY(put(id, std::move(done)));
+  set_byte(id, (byte(id) & ~kPhaseBits) | static_cast<unsigned>(StepPhase::Requested));
+  return {};
+}
+
 void Pipeline::update_flags(StepId id) {
   const auto all_parents_are = [this, id](StepFlag flag) {
     return std::ranges::all_of(graph()[id].parents(),
                                [this, flag](StepId parent) { return has(parent, flag); });
   };
+  // A part can wait for the values of a step above its parent.
+  const StepFlag last = has_parts(id) ? StepFlag::Settled : StepFlag::Done;
   const bool is_done =
       phase(id) > StepPhase::Started &&
-      (has(id, StepFlag::Done) || !graph().is_repeating(id) || all_parents_are(StepFlag::Done));
+      (has(id, StepFlag::Done) || !graph().is_repeating(id) || all_parents_are(last));
   set(id, StepFlag::Done, is_done);
   set(id, StepFlag::Settled, is_done && all_parents_are(StepFlag::Settled));
 }

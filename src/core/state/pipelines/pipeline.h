@@ -86,6 +86,7 @@ class Pipeline {
   StepPhase phase(StepId id) const;
   bool has(StepId id, StepFlag flag) const;
   StepId count(StepFlag flag) const;
+  bool has_parts(StepId id) const { return run_.has_parts() && graph().is_repeating(id); }
   // A step without a row has the outcome WAITING, or NOT_NEEDED if it is left out.
   Result<store::PipelineStep> step(StepId id) const;
   // The first unsuccessful step, which is a blocked one only if there is no other.
@@ -99,7 +100,8 @@ class Pipeline {
   // The runs of its parents so far, after each of which a repeating step runs.
   Result<std::uint32_t> count_triggers(StepId id) const;
 
-  // Also sets the phase, and the run's count of open runs.
+  // Also sets the phase, and the run's count of open runs. If the row counts runs that are not
+  // among its parts, as it does after a recovery, the pipeline run goes on without parts.
   Result<void> put(StepId id, store::PipelineStep step);
   // Gives the step the outcome Blocked or NotNeeded.
   Result<void> put(StepId id, const Verdict& verdict);
@@ -109,6 +111,8 @@ class Pipeline {
   Result<void> doubt_block(StepId id, Instant now);
   // Erases the row of a step that is not open.
   void reset(StepId id, StepPhase phase);
+  // The same for Requested, but the step keeps what `done` says about its finished parts.
+  Result<void> request(StepId id, store::PipelineStep done);
   void set(StepId id, StepFlag flag, bool is_set);
   // Sets Done and Settled from the step's phase and the flags of its parents.
   void update_flags(StepId id);

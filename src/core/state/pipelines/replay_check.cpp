@@ -21,12 +21,14 @@ namespace {
 using AttemptsByRun = std::map<std::int64_t, std::vector<store::Execution>>;
 
 // Like the next two functions, it completes "The execution failed, but ...".
-Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::string& job) {
+Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::string& job,
+                                         PartId part) {
   const auto id = pipeline.graph().find(job);
   if (!id) return "";
   const std::string place = " in pipeline run " + std::to_string(pipeline.run().root().group());
-  if (pipeline.phase(*id) <= StepPhase::Started) return "its step is running or waiting" + place;
-  DK_ASSIGN(const auto step, pipeline.step(*id));
+  DK_ASSIGN(const auto step, read_part_or_step(pipeline, *id, part));
+  if ((step.part() != 0 ? phase_of(step) : pipeline.phase(*id)) <= StepPhase::Started)
+    return "its step is running or waiting" + place;
   if (step.outcome() != store::RunSummary::SUCCESS) return "";
   return (step.marked_by().empty() ? "its step has since succeeded"
                                    : "its step has since been marked as done") +
@@ -97,8 +99,9 @@ Result<DuplicateReplay> check_duplicate_replay(const store::Reader& reader, cons
   DK_ASSIGN(const auto pipeline,
             failed.root_uid() == 0 ? std::optional<Pipeline>()
                                    : find_current_pipeline(reader, root_of(failed), failed.step()));
-  DK_ASSIGN(std::string repair, pipeline ? describe_step_repair(*pipeline, job.name())
-                                         : describe_time_repair(reader, job.uid(), failed));
+  DK_ASSIGN(std::string repair,
+            pipeline ? describe_step_repair(*pipeline, job.name(), failed.step().part())
+                     : describe_time_repair(reader, job.uid(), failed));
   const bool needs_confirmation = !repair.empty() || is_in_pipeline(found);
   if (repair.empty()) {
     DK_ASSIGN(repair, describe_later_run(reader, job, runs, failed, pipeline.has_value()));

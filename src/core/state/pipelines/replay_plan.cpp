@@ -83,7 +83,7 @@ Result<bool> has_current_dependencies(const Pipeline& pipeline, StepId first,
 
 // It repeats the steps that a new pipeline run would reach. A join with another branch is not among
 // them, so it follows only as after any resume: if it has not succeeded, or cleans up.
-Result<void> reopen_succeeded_step(StepId id, Pipeline* pipeline, ReplayPlan* plan) {
+Result<void> reopen_succeeded_step(StepId id, PartId part, Pipeline* pipeline, ReplayPlan* plan) {
   DK_ASSERT(id != kRootStep && pipeline->phase(id) == StepPhase::Succeeded);
   const PipelineGraph& graph = pipeline->graph();
   StepSet repeated =
@@ -98,7 +98,7 @@ Result<void> reopen_succeeded_step(StepId id, Pipeline* pipeline, ReplayPlan* pl
   for (StepId step = id + 1; step < graph.size() && !plan->repeats_uncertain; ++step) {
     DK_ASSIGN(plan->repeats_uncertain, repeated[step] ? pipeline->is_uncertain(step) : false);
   }
-  DK_ASSIGN(plan->resume, reopen_from_step(id, std::move(repeated), pipeline));
+  DK_ASSIGN(plan->resume, reopen_from_step(id, part, std::move(repeated), pipeline));
   plan->repeats_success = true;
   return {};
 }
@@ -107,6 +107,7 @@ Result<bool> has_newer_values(const Pipeline& pipeline, StepId id, const store::
                               const ReplayedStep& replayed) {
   if (id == kRootStep || !replayed.context) return false;
   store::OpenGroup current;
+  current.mutable_step()->set_part(replayed.context->part());
   DK_TRY(add_step_context(pipeline, id, job, &current));
   const auto& earlier = replayed.context->received();
   // A repeating step also runs before all of its parents have supplied their values.
@@ -154,15 +155,18 @@ Result<ReplayPlan> plan_replay(const store::Reader& reader, const store::JobDefi
                                : Pipeline::find(reader, *replayed.root));
   const auto id = pipeline ? pipeline->graph().find(job.name()) : std::nullopt;
   if (!id) return plan;
-  const StepPhase phase = pipeline->phase(*id);
+  DK_ASSIGN(const auto row,
+            read_part_or_step(*pipeline, *id, replayed.context ? replayed.context->part() : 0));
+  const PartId part = row.part();
+  const StepPhase phase = part != 0 ? phase_of(row) : pipeline->phase(*id);
   DK_ASSIGN(plan.has_outdated_values, has_newer_values(*pipeline, *id, job, replayed));
   if (is_unsuccessful(phase)) {
-    DK_ASSIGN(plan.resume, reopen_one_step(*id, false, &*pipeline));
+    DK_ASSIGN(plan.resume, reopen_one_step(*id, part, false, &*pipeline));
     const store::PipelineRun& run = pipeline->run();
     if (run.root().group() == replayed.root->group() && run.superseded_by() == 0)
       plan.refusal = plan.resume.refusal + plan.resume.stopped[job.name()];
-  } else if (is_below_root && *id != kRootStep && phase == StepPhase::Succeeded) {
-    DK_TRY(reopen_succeeded_step(*id, &*pipeline, &plan));
+  } else if (is_below_root && *id != kRootStep && pipeline->phase(*id) == StepPhase::Succeeded) {
+    DK_TRY(reopen_succeeded_step(*id, part, &*pipeline, &plan));
   }
   if (!plan.resume.jobs.empty()) plan.continued = std::move(pipeline);
   return plan;

@@ -43,7 +43,7 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
 Result<bool> had_different_values(const Pipeline& pipeline, StepId id) {
   const PipelineGraph& graph = pipeline.graph();
   DK_ASSIGN(const std::uint32_t triggers, pipeline.count_triggers(id));
-  if (triggers < 2) return false;
+  if (triggers < 2 || pipeline.has_parts(id)) return false;
   std::map<std::string, std::string> values;
   for (const StepId parent : graph[id].parents()) {
     if (!pipeline.has(parent, StepFlag::HasValues)) continue;
@@ -183,9 +183,37 @@ class StepReopener {
 
   Result<bool> is_allowed_by_parents(StepId id) const {
     if (graph_[id].job() == pipeline_.run().from_step() && !marks_[id].is_affected) return true;
+    if (pipeline_.has_parts(id)) {
+      DK_ASSIGN(const auto kept, read_kept_parts(id));
+      DK_ASSIGN(const auto due, list_due_parts(pipeline_, id, kept));
+      if (!due.empty() || !kept.parts().empty()) return !due.empty();
+    }
     DK_ASSIGN(const auto verdict, judge_start(pipeline_, id));
-    DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
+    DK_ASSIGN(const std::uint32_t triggers,
+              pipeline_.has_parts(id) ? 0 : pipeline_.count_triggers(id));
     return verdict.phase == StepPhase::Triggered || triggers > 0;
+  }
+
+  // The step's row without the parts that its start would repeat.
+  Result<store::PipelineStep> read_kept_parts(StepId id) const {
+    const PartId named = id == choice_.named ? choice_.part : 0;
+    if (id == from_ && named == 0) return store::PipelineStep();
+    DK_ASSIGN(const auto step, pipeline_.step(id));
+    return without_undone_parts(step, named);
+  }
+
+  // For a step that has succeeded or is open. A repaired parent gives it a further part.
+  Result<void> follow_with_parts(StepId id) {
+    DK_ASSIGN(const auto step, pipeline_.step(id));
+    DK_ASSIGN(const auto due, list_due_parts(pipeline_, id, step));
+    if (due.empty() || is_open(pipeline_.phase(id))) {
+      if (marks_[id].follows_start) plan_.following.push_back(graph_[id].job());
+      return {};
+    }
+    DK_TRY(start(id));
+    if (pipeline_.phase(id) == StepPhase::Requested) return {};
+    DK_ASSIGN(const StepObstacle obstacle, choice_.find_obstacle(id));
+    return skip_due_parts(id, obstacle.reason, &pipeline_);
   }
 
   Result<void> visit(StepId id) {
@@ -193,6 +221,8 @@ class StepReopener {
     const Marks& marks = marks_[id];
     if (id == marked_) return mark(id);
     if (id == from_) return start(id);
+    if (id == choice_.named && choice_.part != 0) return start_if_allowed(id);
+    if (marks.is_affected && pipeline_.has_parts(id)) pipeline_.set(id, StepFlag::Done, false);
     if (is_untriggered(phase) || ((from_ || marked_) && !marks.is_affected)) return {};
     if (choice_.request.only_waiting_steps() && !marks.is_affected) {
       DK_ASSIGN(const auto step, pipeline_.step(id));
@@ -216,12 +246,18 @@ class StepReopener {
       return marks.is_needless ? wait_again(id, &pipeline_) : follow(id);
     }
     if (phase != StepPhase::NotNeeded) {
+      if (pipeline_.has_parts(id)) return follow_with_parts(id);
       if (graph_[id].needs_any() && graph_.is_repeating(id) && graph_.follows(id, true))
         plan_.passed_over.push_back(graph_[id].job());
       return ignore_affected_parents(id);
     }
     DK_ASSIGN(const bool is_needed, is_allowed_by_parents(id));
     return is_needed ? start_or_keep_undone(id) : follow(id);
+  }
+
+  Result<void> start_if_allowed(StepId id) {
+    DK_ASSIGN(const bool may_run, is_allowed_by_parents(id));
+    return may_run ? start(id) : Result<void>();
   }
 
   // For a step that was not needed until now. If it cannot start, the run must not succeed.
@@ -254,6 +290,10 @@ class StepReopener {
   Result<void> accept_replaced(StepId id, store::PipelineStep step) {
     if (choice_.named) return {};
     step.clear_is_replaced();
+    for (store::PipelineStep& part : *step.mutable_parts()) {
+      if (part.outcome() == store::RunSummary::SUCCESS) part.clear_is_replaced();
+    }
+    if (pipeline_.has_parts(id)) derive_from_parts(&step);
     marks_[id].is_affected = true;
     return pipeline_.put(id, std::move(step));
   }
@@ -329,9 +369,19 @@ class StepReopener {
       DK_ASSIGN(const bool is_merged, had_different_values(pipeline_, id));
       if (is_merged) plan_.merged.push_back(graph_[id].job());
     }
-    pipeline_.reset(id, StepPhase::Requested);
+    DK_TRY(request(id));
     marks_[id].is_affected = marks_[id].follows_start = true;
     plan_.jobs.push_back(graph_[id].job());
+    return {};
+  }
+
+  Result<void> request(StepId id) {
+    if (pipeline_.has_parts(id)) {
+      DK_ASSIGN(auto kept, read_kept_parts(id));
+      if (kept.open_runs() > 0) return pipeline_.put(id, std::move(kept));
+      if (!kept.parts().empty()) return pipeline_.request(id, std::move(kept));
+    }
+    pipeline_.reset(id, StepPhase::Requested);
     return {};
   }
 
@@ -370,9 +420,7 @@ class StepReopener {
     DK_ASSIGN(const bool is_running, has_uncounted_run(step));
     if (is_running) plan_.refusal = "the lost run of that step is still in progress";
     if (id == kRootStep) DK_TRY(update_root_values(&step));
-    count_as_success(choice_.request.mark_reason(), &step);
-    for (const auto& [name, value] : choice_.request.marked_values())
-      (*step.mutable_values())[name] = value;
+    DK_TRY(count_as_success(pipeline_, id, choice_.request, &step));
     marks_[id].is_affected = true;
     return pipeline_.put(id, std::move(step));
   }
@@ -418,11 +466,11 @@ bool is_cleanup_of_open_steps(const Pipeline& pipeline, const std::string& job) 
   return has_open_above[*cleanup];
 }
 
-ResumeChoice choose_only(StepId id) {
+ResumeChoice choose_only(StepId id, PartId part) {
   const auto find_obstacle = [id](StepId other) -> Result<StepObstacle> {
     return StepObstacle{other == id ? "" : "it was not requested"};
   };
-  return {.find_obstacle = find_obstacle, .named = id};
+  return {.find_obstacle = find_obstacle, .named = id, .part = part};
 }
 
 }  // namespace
@@ -484,34 +532,45 @@ Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice&
   return StepReopener(reader, cluster_version_of(cluster), choice, pipeline).run();
 }
 
-Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline) {
-  ResumeChoice choice = choose_only(id);
+Result<ResumePlan> reopen_one_step(StepId id, PartId part, bool has_started, Pipeline* pipeline) {
+  ResumeChoice choice = choose_only(id, part);
   choice.has_started = has_started;
   return reopen_steps(pipeline->reader(), choice, pipeline);
 }
 
-Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipeline* pipeline) {
+Result<ResumePlan> reopen_from_step(StepId id, PartId part, std::vector<bool> repeated,
+                                    Pipeline* pipeline) {
   DK_ASSERT(repeated.size() == pipeline->graph().size() && repeated[id]);
-  ResumeChoice choice = choose_only(id);
+  ResumeChoice choice = choose_only(id, part);
   choice.request.set_from_step(pipeline->graph()[id].job());
   choice.repeated = std::move(repeated);
   return reopen_steps(pipeline->reader(), choice, pipeline);
 }
 
-void count_as_success(const std::string& reason, store::PipelineStep* step) {
-  step->set_outcome(store::RunSummary::SUCCESS);
-  step->set_mark_reason(reason);
-  step->set_succeeded_runs(step->succeeded_runs() + 1);
-  step->clear_failed_runs();
-  step->clear_reason();
-  step->clear_blocked_by();
-  step->clear_is_replaced();
+Result<void> count_as_success(const Pipeline& pipeline, StepId id, const ResumeRequest& mark,
+                              store::PipelineStep* step) {
+  step->set_mark_reason(mark.mark_reason());
+  if (pipeline.has_parts(id)) DK_TRY(mark_parts(pipeline, id, mark.marked_values(), step));
+  if (!pipeline.has_parts(id) || step->parts().empty()) {
+    step->set_outcome(store::RunSummary::SUCCESS);
+    step->set_succeeded_runs(step->succeeded_runs() + 1);
+    step->clear_failed_runs();
+    step->clear_reason();
+    step->clear_blocked_by();
+    step->clear_is_replaced();
+  }
+  for (const auto& [name, value] : mark.marked_values()) (*step->mutable_values())[name] = value;
+  return {};
 }
 
 Result<void> wait_again(StepId id, Pipeline* pipeline) {
+  if (pipeline->has_parts(id)) {
+    DK_ASSIGN(auto kept, without_outdated_parts(*pipeline, id));
+    if (!kept.parts().empty()) return pipeline->put(id, std::move(kept));
+  }
   const bool was_blocked = pipeline->phase(id) == StepPhase::Blocked;
   pipeline->reset(id, was_blocked ? StepPhase::Unblocked : StepPhase::Waiting);
-  if (was_blocked || !pipeline->graph().is_repeating(id)) return {};
+  if (was_blocked || !pipeline->graph().is_repeating(id) || pipeline->has_parts(id)) return {};
   const auto& parents = pipeline->graph()[id].parents();
   DK_ASSIGN(auto step, pipeline->step(id));
   for (const StepId parent : parents) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/pipelines/steps/parts.h"
 
 namespace dkron::state {
 
@@ -23,7 +24,7 @@ struct ResumePlan {
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
   // Those of them that were not needed until now, and the reasons with which they are recorded.
   std::map<StepId, store::LedgerRow::Reason> skipped{};
-  // Steps with `parents_needed: any`, or below one. The first start once for several runs, which
+  // Repeating steps of a run that has no parts. The first start once for several runs, which
   // had different values. The others have succeeded, and do not follow the parents that start
   // again.
   std::vector<std::string> merged{};
@@ -57,6 +58,7 @@ struct ResumeChoice {
   ResumeRequest request{};
   std::function<Result<StepObstacle>(StepId)> find_obstacle{};
   std::optional<StepId> named{};  // It starts even if it may have run.
+  PartId part = 0;                // Of that step. Its other parts stay as they are.
   bool has_started = false;       // That step is already running, so no limit applies.
   // By step: which of those below `from_step` run again whatever their outcome. If it is empty, all
   // do, except that one which may have run needs include_may_have_run.
@@ -66,12 +68,14 @@ struct ResumeChoice {
 Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
                                 Pipeline* pipeline);
 // The same for a run of one step, such as a replay.
-Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline);
+Result<ResumePlan> reopen_one_step(StepId id, PartId part, bool has_started, Pipeline* pipeline);
 // The same for the replay of a step that has succeeded.
-Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipeline* pipeline);
+Result<ResumePlan> reopen_from_step(StepId id, PartId part, std::vector<bool> repeated,
+                                    Pipeline* pipeline);
 
-// Gives the row the outcome of a mark.
-void count_as_success(const std::string& reason, store::PipelineStep* step);
+// Gives the step's row the outcome, the reason and the values of the mark.
+Result<void> count_as_success(const Pipeline& pipeline, StepId id, const ResumeRequest& mark,
+                              store::PipelineStep* step);
 
 // Has the step wait again, for those of its parents that are not done.
 Result<void> wait_again(StepId id, Pipeline* pipeline);

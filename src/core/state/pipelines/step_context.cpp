@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/state/pipelines/root_inputs.h"
+#include "core/state/pipelines/steps/parts.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -57,6 +58,25 @@ std::vector<StepId> list_by_distance(const PipelineGraph& graph, StepId id) {
   return steps;
 }
 
+// A part gets the values of the runs that have led to it, before those of any other branch.
+Result<void> add_values_of_sources(const Pipeline& pipeline, StepId id, PartId part,
+                                   ValueCollector* values) {
+  const PipelineGraph& graph = pipeline.graph();
+  PartSource source{id, part};
+  while (source.part != 0) {
+    const bool is_parent = source.step == id;
+    source = source_of(graph, source.step, source.part);
+    DK_ASSIGN(const auto row, read_part_or_step(pipeline, source.step, source.part));
+    values->add(row.values(), is_parent);
+  }
+  for (const StepId above : list_by_distance(graph, source.step)) {
+    if (!pipeline.has(above, StepFlag::HasValues) || values->is_full()) continue;
+    DK_ASSIGN(const auto row, pipeline.step(above));
+    values->add(row.values(), false);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
@@ -80,6 +100,9 @@ Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
   context.clear_received();
   ValueCollector values(context.mutable_received());
   bool has_values_of_parent = false;
+  if (pipeline.has_parts(id) && context.part() != 0 &&
+      context.part() <= pipeline.graph().count_parts(id))
+    DK_TRY(add_values_of_sources(pipeline, id, context.part(), &values));
   if (pipeline.count(StepFlag::HasValues) > 0) {
     const std::vector<StepId> steps = list_by_distance(pipeline.graph(), id);
     for (std::size_t i = 1; i < steps.size() && !values.is_full(); ++i) {

@@ -44,16 +44,20 @@ bool end_restored_pipeline(RestoredRow* row) {
   return true;
 }
 
+void end_open_runs(store::PipelineStep* step) {
+  if (step->open_runs() == 0) return;
+  step->clear_open_runs();
+  model::set_time(step->mutable_finished_at(), Instant::from_unix_nanos(step->group()));
+  step->set_outcome(store::RunSummary::SKIPPED);
+  step->set_reason(store::LedgerRow::RESTORED);
+}
+
 bool end_restored_step(RestoredRow* row) {
   auto step = parse_as<store::PipelineStep>(row->value);
   if (step.open_runs() == 0 && step.claimed_index() == 0) return true;
   step.clear_claimed_index();  // It can be an index of another log.
-  if (step.open_runs() > 0) {
-    step.clear_open_runs();
-    model::set_time(step.mutable_finished_at(), Instant::from_unix_nanos(step.group()));
-    step.set_outcome(store::RunSummary::SKIPPED);
-    step.set_reason(store::LedgerRow::RESTORED);
-  }
+  end_open_runs(&step);
+  for (store::PipelineStep& part : *step.mutable_parts()) end_open_runs(&part);
   row->value = to_row_bytes(step);
   return true;
 }
