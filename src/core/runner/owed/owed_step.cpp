@@ -162,6 +162,7 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
       if (is_coming) return {};
     }
     DK_ASSIGN(step->launched_job, state::find_job(reader, step->uid));
+    if (state::spares_nodes(job.state, *entry)) step->done_nodes.assign_range(entry->done_nodes());
   }
   const std::string& name = entry->step().empty() ? job.state.name() : entry->step();
   const bool repeats = plan.action == Action::Launch ||

@@ -24,6 +24,7 @@ struct OwedStep {
   std::optional<store::ListOwedTimesCommand> listing{};
   std::optional<store::FinishOwedCommand> finish{};  // Without its run's ID and nodes.
   std::optional<model::Job> launched_job{};          // Set if `finish` needs nodes.
+  std::vector<std::string> done_nodes{};             // Which that run leaves out.
   // Set if `finish` repeats a lost attempt: its node, and its job, which may be a step.
   std::string lost_node{};
   std::optional<model::Job> lost_job{};

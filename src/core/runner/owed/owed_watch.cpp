@@ -1,5 +1,6 @@
 #include "core/runner/owed/owed_watch.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -141,7 +142,10 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
     if (const auto& job = step.launched_job) {
       const auto targets =
           services_.nodes.select_for(*job, needs::of_run(*job, {needs::RunTraits::Time::Past}));
-      if (targets.empty()) continue;
+      const auto is_done = [&step](const state::RunTarget& target) {
+        return std::ranges::contains(step.done_nodes, target.node);
+      };
+      if (std::ranges::all_of(targets, is_done)) continue;
       state::add_targets(&finish, targets);
       finish.set_has_limited_node(has_limited_node(services_.nodes, finish.targets()));
     }

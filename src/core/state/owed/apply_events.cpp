@@ -8,6 +8,7 @@
 #include "core/state/needs/rules.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
+#include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
@@ -99,6 +100,7 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   entry.mutable_root_success()->set_run(run.group());
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
+  entry.clear_done_nodes();
   if (!may_have_run(entry.reason())) entry.clear_is_lost();
   DK_TRY(pass_on_root_values(list, entry));
   return list.put(entry);
@@ -141,6 +143,27 @@ Result<void> record_undone_run(OwedList& list, OwedEntry entry, OwedSource sourc
   return is_stale ? clear_unreported(list) : Result<void>();
 }
 
+// A run that is to begin a pipeline run has to pass on the values of all nodes, so it spares none.
+Result<void> keep_done_nodes(const OwedList& list, const store::OpenGroup& run, OwedEntry* entry) {
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  const store::JobState& job = list.job().state;
+  if (version < kSafeDefaultsVersion || (!entry->is_partial() && !job.has_owed())) return {};
+  DK_ASSIGN(const auto listed,
+            find_owed_from(list.reader(), list.uid(), entry->kind(), entry->last()));
+  DK_ASSIGN(const auto latest, find_owed_from(list.reader(), list.uid(), OwedEntry::LATEST));
+  OwedEntry earlier;
+  for (const auto& one : {latest, listed}) {
+    if (one && one->last() == entry->last() && one->pipeline_run() == 0) earlier = *one;
+  }
+  if (!job.dependent_jobs().empty() && !entry->is_root_only() && !earlier.is_root_only()) return {};
+  if (run.finishes_owed() || earlier.run() == run.group())
+    *entry->mutable_done_nodes() = earlier.done_nodes();
+  add_done_nodes(run, entry->mutable_done_nodes());
+  constexpr int kNodesPerStep = 10;  // They count towards the limit of steps.
+  entry->set_steps(static_cast<std::uint32_t>(entry->done_nodes_size() / kNodesPerStep));
+  return {};
+}
+
 Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedSource source) {
   if (run.kind() == store::OpenGroup::BACKFILL && source != OwedSource::Correction)
     DK_TRY(list_time_early(list, run.scheduled_at()));
@@ -159,6 +182,7 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
     const bool lacks_values = !run.has_step() && !list.job().state.dependent_jobs().empty();
     entry.set_is_root_only(repeats || lacks_values);
   }
+  DK_TRY(keep_done_nodes(list, run, &entry));
   return record_undone_run(list, std::move(entry), source, 0);
 }
 

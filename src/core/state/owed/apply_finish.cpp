@@ -9,6 +9,7 @@
 #include "core/state/owed/finish_plan.h"
 #include "core/state/owed/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/runs/start_run.h"
 #include "core/state/start/need_status.h"
 #include "domain/model/rows.h"
@@ -56,6 +57,7 @@ Result<Outcome> launch_owed(Txn& txn, const store::FinishOwedCommand& command, F
   model::set_time(&time, Instant::from_unix_nanos(command.time()));
   *launch.row.mutable_scheduled_at() = time;
   launch.row.set_finishes_owed(true);
+  if (spares_nodes(job.state, entry)) leave_out_done_nodes(job, entry.done_nodes(), &launch);
   if (entry.has_inputs()) *launch.row.mutable_inputs() = entry.inputs();
   DK_ASSIGN(const auto earlier,
             find_pipeline(txn.batch(), pipeline_root(command.uid(), entry.pipeline_run())));

@@ -79,6 +79,8 @@ Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDef
   DK_ASSIGN(const auto pipeline,
             Pipeline::find(reader, pipeline_root(job.uid(), entry.pipeline_run())));
   if (!pipeline || pipeline->run().lacks_inputs()) return false;
+  DK_ASSIGN(const auto root, pipeline->step(kRootStep));
+  if (!root.done_nodes().empty()) return false;
   const PipelineGraph& graph = pipeline->graph();
   for (StepId id = kRootStep + 1; id < graph.size(); ++id) {
     if (pipeline->phase(id) == StepPhase::Succeeded && !graph.is_finally(id) &&
@@ -93,6 +95,10 @@ Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDef
 bool is_outside_period(const store::JobDefinition& job, Instant now) {
   return now < model::get_time(job.starts_at()) ||
          (job.has_expires_at() && now > model::get_time(job.expires_at()));
+}
+
+bool spares_nodes(const store::JobState& job, const OwedEntry& entry) {
+  return entry.pipeline_run() == 0 && (job.dependent_jobs().empty() || entry.is_root_only());
 }
 
 Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,

@@ -54,6 +54,8 @@ struct FinishPlan {
 
 // Whether the job's starts_at has not come, or it has expired.
 bool is_outside_period(const store::JobDefinition& job, Instant now);
+// Whether a launch for the entry leaves out its done nodes.
+bool spares_nodes(const store::JobState& job, const OwedEntry& entry);
 // It assumes the user's consent, and leaves needs and nodes to the leader.
 Result<FinishPlan> plan_finish(const store::Reader& reader, const FoundJob& job,
                                const TimesInProgress& running, const OwedEntry& entry, Instant now);

@@ -75,7 +75,7 @@ bool is_uncertain(const OwedEntry& entry) {
 }
 
 bool needs_consent(const OwedEntry& entry) {
-  return is_uncertain(entry) || entry.is_partial();
+  return is_uncertain(entry) || (entry.is_partial() && entry.done_nodes().empty());
 }
 
 std::string_view cause_name(const OwedEntry& entry) {

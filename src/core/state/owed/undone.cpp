@@ -203,7 +203,13 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
     if (!named) named = id;
     DK_ASSIGN(const bool is_unknown, pipeline.is_uncertain(id));
     if (is_unknown) entry.set_is_lost(true);
-    if (step.outcome() == RunSummary::PARTIALLY_FAILED) entry.set_is_partial(true);
+    if (step.outcome() == RunSummary::PARTIALLY_FAILED) {
+      // Each step keeps its own nodes. The entry only has to tell whether all of them do.
+      if (!entry.is_partial() || step.done_nodes().empty()) entry.clear_done_nodes();
+      if (!entry.is_partial() && !step.done_nodes().empty())
+        entry.add_done_nodes(step.done_nodes(0));
+      entry.set_is_partial(true);
+    }
     if (id != kRootStep && step.reason() == LedgerRow::HELD) entry.set_is_separate(true);
   }
   if (!first) first = first_blocked;

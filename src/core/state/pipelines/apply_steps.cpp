@@ -7,6 +7,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
 #include "core/state/pipelines/step_context.h"
+#include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/pipelines/steps/parts.h"
 #include "core/state/pipelines/triggers/child_triggers.h"
 #include "core/state/pipelines/version9/rules.h"
@@ -63,6 +64,7 @@ void count_ended_run(const store::PipelineStep& end, Instant now, bool is_repeat
     step.set_is_lost(end.is_lost());
     step.set_never_started(end.never_started());
     step.set_deciding_group(end.group());
+    if (end.group() != 0) *step.mutable_done_nodes() = end.done_nodes();
   }
   if (end.group() != 0 && (is_repeating || end.group() == step.deciding_group()))
     *step.mutable_values() = end.values();
@@ -281,6 +283,7 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
     run->mutable_step()->set_has_children(!pipeline->graph().children(*id).empty());
   } else {
     DK_ASSIGN(*step.mutable_warning(), add_step_context(*pipeline, *id, definition, run));
+    if (!step.done_nodes().empty()) *run->mutable_step()->mutable_produced() = step.values();
   }
   DK_TRY(pipeline->put(*id, std::move(step)));
   if (was_triggered && pipeline->run().is_active()) return pipeline->write(txn.batch());
@@ -324,6 +327,12 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
     end.set_is_lost(run.lost_attempts() > 0 ||
                     std::ranges::any_of(attempts, &store::Execution::lost));
     end.set_never_started(!end.is_lost() && (run.targets().empty() || no_start_of(run)));
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kSafeDefaultsVersion && !pipeline->graph().is_repeating(*id)) {
+      DK_ASSIGN(const auto step, pipeline->step(*id));
+      *end.mutable_done_nodes() = step.done_nodes();
+      add_done_nodes(run, end.mutable_done_nodes());
+    }
   }
   *end.mutable_values() = run.step().produced();
   if (is_open(pipeline->phase(*id)) && !pipeline->graph().children(*id).empty())

@@ -5,6 +5,7 @@
 #include "core/state/backfill/lost_times.h"
 #include "core/state/history/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/pipelines/steps/missing_values.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/reasons.h"
@@ -181,6 +182,10 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   DK_ASSIGN(const bool is_too_early, is_premature(txn, *trigger));
   if (is_too_early) return leave_to_graph(txn, &*trigger, &*job);
   NewRun run = triggered_run(command, *trigger);
+  if (trigger->pipeline) {
+    DK_ASSIGN(const auto step, trigger->pipeline->step(trigger->step));
+    leave_out_done_nodes(*job, step.done_nodes(), &run);
+  }
   DK_TRY_RULE(decide_start(txn, definition, &state, &run));
   if (request.kind == RunKind::Queued)
     DK_TRY(review_restart(txn, definition, state, request, &run.verdict));

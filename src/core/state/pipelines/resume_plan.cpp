@@ -6,10 +6,12 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/root_backfill.h"
+#include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/pipelines/steps/missing_values.h"
 #include "core/state/pipelines/version9/verdicts.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/start/policy.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
@@ -54,6 +56,19 @@ Result<bool> had_different_values(const Pipeline& pipeline, StepId id) {
     }
   }
   return false;
+}
+
+// A row with only the nodes on which the step has succeeded, and the values that it has so far.
+Result<store::PipelineStep> read_done_nodes(const Pipeline& pipeline, StepId id) {
+  DK_ASSIGN(const auto step, pipeline.step(id));
+  store::PipelineStep kept;
+  if (step.outcome() == store::RunSummary::SUCCESS) return kept;
+  *kept.mutable_done_nodes() = step.done_nodes();
+  *kept.mutable_values() = step.values();
+  // Late results and reports do not update the row's list.
+  DK_ASSIGN(const auto run, read_finished_run(pipeline.reader(), step.uid(), step.group()));
+  if (outcome_of(run) != store::RunSummary::SUCCESS) add_done_nodes(run, kept.mutable_done_nodes());
+  return kept;
 }
 
 // One pass over the graph, from the root down.
@@ -380,6 +395,10 @@ class StepReopener {
       DK_ASSIGN(auto kept, read_kept_parts(id));
       if (kept.open_runs() > 0) return pipeline_.put(id, std::move(kept));
       if (!kept.parts().empty()) return pipeline_.request(id, std::move(kept));
+    } else if (version_ >= kSafeDefaultsVersion && !graph_.is_repeating(id) && id != from_ &&
+               id != choice_.named && !marks_[id].follows_start) {
+      DK_ASSIGN(auto kept, read_done_nodes(pipeline_, id));
+      if (!kept.done_nodes().empty()) return pipeline_.request(id, std::move(kept));
     }
     pipeline_.reset(id, StepPhase::Requested);
     return {};

@@ -107,7 +107,7 @@ Result<std::string> describe_unmet_need(const OwedView& view, const OwedGroup& g
 OwedNextStep advise_finish(const OwedGroup& group) {
   const OwedEntry& entry = group.example;
   const CommandWords finish = owed_command("finish", group);
-  if (entry.is_partial() && !state::is_uncertain(entry))
+  if (state::needs_consent(entry) && !state::is_uncertain(entry))
     return advise_command("Fix the cause. To repeat it on all of its nodes, run ", finish);
   if (state::needs_consent(entry)) {
     constexpr std::uint64_t kFewTimes = 10;

@@ -66,6 +66,7 @@ EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, cons
   const bool is_latest = entry.kind() == OwedEntry::LATEST && entry.count() > 1;
   return {true, false, "launch",
           std::string(has_steps ? "runs the whole pipeline" : "runs the job") +
+              (entry.done_nodes().empty() ? "" : " on the nodes where it has not succeeded") +
               (is_latest ? " for the last time only" : "") +
               (job.definition.concurrency() == "replace" ? "; a regular run can replace it" : "")};
 }

@@ -49,7 +49,7 @@ constexpr std::array kOwedFinishOptions{
     kOwedDryRun,
     kOwedYes,
     Option{"include-may-have-run", Type::Bool, "",
-           "Also run work that may have run, or that succeeded on some nodes"},
+           "Also run work that may have run, or that would be repeated on some nodes"},
     Option{"wait", Type::Bool, "",
            "Wait for the runs, and exit with status 1 if a time stays owed or is dismissed"}};
 constexpr std::array kOwedCancelOptions{kApiAddr,   kOwedAll,   kOwedSince,
