@@ -192,6 +192,10 @@ bool finish(World& world, bool has_consent) {
 bool mark(World& world, const std::string& job) {
   const state::OwedEntry entry = world.cluster.owed().at(0);
   const bool has_children = !world.cluster.job(job).state.dependent_jobs().empty();
+  if (entry.kind() == state::OwedEntry::MANUAL && entry.pipeline_run() == 0) {
+    mark_all(world);
+    return true;
+  }
   const bool is_step = entry.pipeline_run() != 0 && !(job == kRoot && entry.has_root_repeat());
   const std::int64_t now = world.cluster.now().unix_nanos();
   const raft::Outcome outcome =

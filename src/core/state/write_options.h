@@ -28,6 +28,9 @@ struct Condition {
 struct Repeatable {
   std::uint64_t request_id = 0;   // 0: every request counts.
   std::uint64_t fingerprint = 0;  // Of what is asked; something else under the same id: Conflict.
+
+  // A key that dkron makes for its own retries is also its fingerprint.
+  bool is_chosen_by_caller() const { return request_id != fingerprint; }
 };
 
 struct WriteOptions {

@@ -86,7 +86,10 @@ Result<state::WriteOptions> read_write_options(const Exchange& exchange) {
   const std::string owner = principal.accessor.empty() ? principal.name : principal.accessor;
   options.repeatable.request_id =
       nonzero(checksum64(owner + request.path + '\n' + std::string(key)));
-  options.repeatable.fingerprint = nonzero(checksum64(request.target + '\n' + request.body));
+  // The command line makes a key only to retry its own request.
+  options.repeatable.fingerprint = key.starts_with("dkron-cli-")
+                                       ? options.repeatable.request_id
+                                       : nonzero(checksum64(request.target + '\n' + request.body));
   return options;
 }
 

@@ -302,6 +302,7 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
   command.set_has_default_concurrency(!request.respect_concurrency.has_value());
   model::set_inputs(request.inputs, &command);
   command.set_repeats(request.repeats);
+  command.set_has_chosen_key(request.options.repeatable.is_chosen_by_caller());
   command.set_refuses_duplicate(request.refuses_duplicate);
   if (!request.scheduled_at.is_zero())
     set_time(command.mutable_scheduled_at(), request.scheduled_at);

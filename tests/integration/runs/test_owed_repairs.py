@@ -355,6 +355,28 @@ class Repairs(OwedTest):
         self.wait_green()
         self.assertEqual([at for name, at, _ in self.work.done() if name == "send"], [day(0), day(1)])
 
+    def test_a_failed_run_with_inputs_stays_owed_with_them(self):
+        self.node.set_job("ship", executor_config={"shell": "true", "cwd": str(self.work.directory),
+                                                   "command": "test ! -e ship$ORDER.fail && echo $ORDER >> done"})
+        for order in ("", "17", "19", "20"):
+            self.work.fail("ship", order)
+        self.dkron("job", "run", "ship", "--wait", status=1)
+        for order in ("17", "18"):
+            self.node.call("POST", "/v1/jobs/ship/run?wait=true", {"env": {"ORDER": order}})
+        (group,) = self.attention()["owed"]["groups"]
+        self.assertEqual((group["times"], group["commands"]), (1, [["owed", "finish", "ship"]]))
+        (self.work.directory / "ship17.fail").unlink()
+        self.follow_advice()
+        self.wait_green()
+        self.assertEqual(self.work.done(), [("17",), ("18",)])
+        for order, verb in (("19", "dismiss"), ("20", "mark")):
+            self.node.call("POST", "/v1/jobs/ship/run?wait=true", {"env": {"ORDER": order}})
+            self.assertEqual(self.attention()["owed"]["other_jobs"], 0)
+            self.dkron("owed", verb, "ship", "--reason=x")
+            self.wait_green()
+        self.node.call("POST", "/v1/jobs/ship/run?wait=true", headers={"Idempotency-Key": "order-21"})
+        self.wait_owed(1)
+
     def test_a_marked_time_of_a_backfill_is_not_replayed(self):
         self.add("load", **DAILY)
         self.work.fail("load")

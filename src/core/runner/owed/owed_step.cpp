@@ -150,7 +150,10 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
   command.set_uid(step->uid);
   command.set_time(state::time_to_finish(*entry));
   command.set_job_revision(job.definition.revision());
-  if (plan.action == Action::Launch && !is_spent) {
+  const bool launches = plan.action == Action::Launch && !is_spent;
+  if (launches && entry->kind() == OwedEntry::MANUAL) {
+    step->traits = {.has_inputs = entry->has_inputs()};
+  } else if (launches) {
     DK_ASSIGN(*command.mutable_needs(),
               state::judge_needs(reader, job.definition, Instant::from_unix_nanos(command.time()),
                                  &zone));
@@ -161,6 +164,8 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
       DK_ASSIGN(const bool is_coming, is_need_coming(reader, needs.unmet));
       if (is_coming) return {};
     }
+  }
+  if (launches) {
     DK_ASSIGN(step->launched_job, state::find_job(reader, step->uid));
     if (state::spares_nodes(job.state, *entry)) step->done_nodes.assign_range(entry->done_nodes());
   }

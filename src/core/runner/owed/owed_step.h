@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/needs/needs.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/time_zone.h"
 #include "owed.pb.h"
@@ -22,9 +23,10 @@ struct OwedStep {
   std::optional<store::AdoptOwedCommand> adoption{};
   std::optional<store::UncertainTimes> settled{};  // No later leader needs to check the job.
   std::optional<store::ListOwedTimesCommand> listing{};
-  std::optional<store::FinishOwedCommand> finish{};  // Without its run's ID and nodes.
-  std::optional<model::Job> launched_job{};          // Set if `finish` needs nodes.
-  std::vector<std::string> done_nodes{};             // Which that run leaves out.
+  std::optional<store::FinishOwedCommand> finish{};       // Without its run's ID and nodes.
+  std::optional<model::Job> launched_job{};               // Set if `finish` needs nodes.
+  needs::RunTraits traits{needs::RunTraits::Time::Past};  // Of that run.
+  std::vector<std::string> done_nodes{};                  // Which it leaves out.
   // Set if `finish` repeats a lost attempt: its node, and its job, which may be a step.
   std::string lost_node{};
   std::optional<model::Job> lost_job{};

@@ -140,8 +140,7 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
     if (!step.finish || runs >= Backfiller::kWaitingRunsLimit || awaits_late_result(step)) continue;
     store::FinishOwedCommand finish = *step.finish;
     if (const auto& job = step.launched_job) {
-      const auto targets =
-          services_.nodes.select_for(*job, needs::of_run(*job, {needs::RunTraits::Time::Past}));
+      const auto targets = services_.nodes.select_for(*job, needs::of_run(*job, step.traits));
       const auto is_done = [&step](const state::RunTarget& target) {
         return std::ranges::contains(step.done_nodes, target.node);
       };

@@ -6,6 +6,7 @@
 #include "core/state/needs/results.h"
 #include "core/state/needs/rules.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/runs/manual_work.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
@@ -55,16 +56,6 @@ Result<void> put_needed_result(Txn& txn, std::uint64_t uid, Instant time,
   }
   txn.put(need_rows_of(kNeededJobRows, uid), rows);
   return {};
-}
-
-// With other inputs than the defaults, a run may have done something else than a scheduled one.
-bool are_default_inputs(const store::RunInputs& inputs, const store::JobDefinition& job) {
-  return inputs.args().empty() && !inputs.has_payload() &&
-         std::all_of(inputs.env().begin(), inputs.env().end(), [&job](const auto& variable) {
-           const auto declared = job.inputs().find(variable.first);
-           return declared != job.inputs().end() &&
-                  declared->second.default_value() == variable.second;
-         });
 }
 
 // `root` is the manual run, or that of the job's pipeline.

@@ -81,6 +81,11 @@ Result<void> list_open_pipeline(OwedList& list, const store::Time& time) {
 // A run without a pipeline run leaves the steps of its time owed.
 Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   if (!run.has_scheduled_at()) {
+    if (run.manual_work() != 0) {
+      DK_ASSIGN(const auto done,
+                list.take(OwedEntry::MANUAL, run.manual_work(), run.manual_work()));
+      for (const OwedEntry& entry : done) DK_TRY(settle_attention(list, entry, OwedEnd::Succeeded));
+    }
     const bool is_manual = run.kind() == store::OpenGroup::MANUAL && !run.lacks_inputs();
     return is_manual ? close_by_manual_success(list, root_of(run), run.inputs()) : Result<void>();
   }
@@ -156,7 +161,8 @@ Result<void> keep_done_nodes(const OwedList& list, const store::OpenGroup& run, 
     if (one && one->last() == entry->last() && one->pipeline_run() == 0) earlier = *one;
   }
   if (!job.dependent_jobs().empty() && !entry->is_root_only() && !earlier.is_root_only()) return {};
-  if (run.finishes_owed() || earlier.run() == run.group())
+  const bool continues_manual_work = run.manual_work() != 0 && run.repeats().empty();
+  if (run.finishes_owed() || continues_manual_work || earlier.run() == run.group())
     *entry->mutable_done_nodes() = earlier.done_nodes();
   add_done_nodes(run, entry->mutable_done_nodes());
   constexpr int kNodesPerStep = 10;  // They count towards the limit of steps.
@@ -168,13 +174,18 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
   if (run.kind() == store::OpenGroup::BACKFILL && source != OwedSource::Correction)
     DK_TRY(list_time_early(list, run.scheduled_at()));
   if (outcome_of(run) == store::RunSummary::SUCCESS) return record_plain_success(list, run);
-  if (!run.has_scheduled_at()) return {};
+  if (!run.has_scheduled_at() && run.manual_work() == 0) return {};
   DK_ASSIGN(auto entry, undone_run(list.reader(), run));
   if (source == OwedSource::Correction) {
-    DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), entry.last()));
+    DK_ASSIGN(const auto listed,
+              run.has_scheduled_at()
+                  ? find_owed_time(list.reader(), list.uid(), entry.last())
+                  : find_owed_from(list.reader(), list.uid(), OwedEntry::MANUAL, entry.last()));
     if (!listed || listed->run() != run.group()) return {};
   } else if (run.kind() == store::OpenGroup::MANUAL) {
     source = OwedSource::Manual;
+    // A repair only updates the entry, and a user who cancels the first run has given it up.
+    entry.set_is_separate(run.manual_work() == run.group() && entry.cause() != OwedEntry::CANCELED);
   } else if (run.kind() == store::OpenGroup::BACKFILL && !run.finishes_owed()) {
     DK_ASSIGN(const bool repeats, is_full_backfill(list, run.group()));
     entry.set_is_separate(repeats);
@@ -183,6 +194,11 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
     entry.set_is_root_only(repeats || lacks_values);
   }
   DK_TRY(keep_done_nodes(list, run, &entry));
+  if (entry.kind() == OwedEntry::MANUAL) {
+    constexpr std::size_t kInputBytesPerStep = 256;  // They count towards the limit of steps.
+    entry.set_steps(entry.steps() +
+                    static_cast<std::uint32_t>(entry.inputs().ByteSizeLong() / kInputBytesPerStep));
+  }
   return record_undone_run(list, std::move(entry), source, 0);
 }
 
@@ -224,7 +240,7 @@ Result<void> close_time_of_pipeline(OwedList& list, const store::PipelineRun& ru
 }
 
 Result<void> close_manual_pipeline(OwedList& list, const store::PipelineRun& run) {
-  const std::int64_t id = index_time(Instant::from_unix_nanos(run.root().group()));
+  const std::int64_t id = manual_entry_time(run);
   DK_TRY(list.take(OwedEntry::MANUAL, id, id));
   return close_by_manual_success(list, run.root(), {});
 }
@@ -304,8 +320,9 @@ Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
   DK_TRY(settle_backfilled_failure(txn, ended));
   const bool has_values_for_steps = run.kind() == store::OpenGroup::BACKFILL && run.has_step();
+  const bool must_succeed = run.has_scheduled_at() || run.manual_work() != 0;
   if (!may_owe(ended.state) && !has_values_for_steps &&
-      (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
+      (!must_succeed || outcome_of(run) == store::RunSummary::SUCCESS))
     return {};
   if (run.has_root() || is_step(run) || run.is_reopened()) return {};
   return OwedList::edit_later(txn, ended.state.uid(), [run](OwedList& list) {

@@ -49,6 +49,21 @@ Result<Outcome> continue_owed(Txn& txn, const store::FinishOwedCommand& command,
   return Outcome{};
 }
 
+// It waits for what a backfill waits for, and is otherwise a manual run like the first one.
+Result<Outcome> launch_manual_work(Txn& txn, const store::FinishOwedCommand& command, FoundJob job,
+                                   const OwedEntry& entry) {
+  const Instant now = model::get_time(command.now());
+  NewRun launch = new_run(command, {RunKind::Backfill, now, now}, store::OpenGroup::MANUAL);
+  launch.row.set_manual_work(entry.last());
+  if (entry.has_inputs()) *launch.row.mutable_inputs() = entry.inputs();
+  if (spares_nodes(job.state, entry)) leave_out_done_nodes(job, entry.done_nodes(), &launch);
+  DK_TRY_RULE(decide_start(txn, job.definition, &job.state, &launch));
+  DK_ASSERT(launch.verdict.starts());  // This kind of run waits, or is refused.
+  DK_TRY_RULE(start_run(txn, job.definition, &job.state, &launch));
+  txn.put_state(job.definition, &job.state);
+  return Outcome{};
+}
+
 Result<Outcome> launch_owed(Txn& txn, const store::FinishOwedCommand& command, FoundJob job,
                             const OwedEntry& entry) {
   const Instant now = model::get_time(command.now());
@@ -92,7 +107,8 @@ Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& comm
   if (plan.action == Action::InProgress || (plan.action == Action::Wait && !is_spent))
     return refuse(ErrorCode::Unavailable, "the time has to wait");
   NeedsVerdict needs;
-  if (plan.action == Action::Launch && !is_spent && !job.definition.needs().empty()) {
+  const bool is_manual = requested->kind() == OwedEntry::MANUAL;
+  if (plan.action == Action::Launch && !is_spent && !is_manual && !job.definition.needs().empty()) {
     if (command.job_revision() != job.definition.revision())
       return refuse(ErrorCode::Conflict, "the job was changed by another request");
     needs = weigh_needs(command.needs(), model::get_time(requested->requested_at()), now);
@@ -116,6 +132,8 @@ Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& comm
   DK_TRY(list->save());
   if (gives_up) return Outcome{};
   if (plan.action == Action::Resume) return resume_owed(txn, command, entry, plan);
+  if (plan.action == Action::Launch && is_manual)
+    return launch_manual_work(txn, command, job, entry);
   if (plan.action == Action::Launch && !entry.from_step().empty()) {
     DK_TRY(finish_time_from_step(txn, job.definition, command.group(),
                                  Instant::from_unix_nanos(command.time()), entry.from_step()));

@@ -171,7 +171,7 @@ Result<bool> update_listed(OwedList& list, OwedEntry* entry, OwedSource source) 
   return true;
 }
 
-Result<void> record_manual_pipeline(OwedList& list, const OwedEntry& entry, OwedSource source) {
+Result<void> record_manual_work(OwedList& list, const OwedEntry& entry, OwedSource source) {
   DK_ASSIGN(const auto earlier, list.take(OwedEntry::MANUAL, entry.last(), entry.last()));
   if (!earlier.empty())
     return list.put(updated_entry(list.job().state.name(), earlier.front(), entry, source));
@@ -253,7 +253,7 @@ Result<void> add_unstarted_times(OwedList& list, const std::vector<OwedEntry>& e
 
 Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
                            std::int64_t previous) {
-  if (entry.kind() == OwedEntry::MANUAL) return record_manual_pipeline(list, entry, source);
+  if (entry.kind() == OwedEntry::MANUAL) return record_manual_work(list, entry, source);
   // A range can end with the time of an edit, which is not a scheduled one.
   if (is_timer(entry.schedule())) keep_only_time(entry.first(), &entry);
   if (entry.first() == entry.last() && list.job().state.has_owed()) {

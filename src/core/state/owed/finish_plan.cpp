@@ -107,6 +107,8 @@ Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
   if (job.open_groups() > 0) {
     DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(job.uid()),
                                          [&running](std::string_view, const store::OpenGroup& run) {
+                                           if (run.manual_work() != 0)
+                                             running.times_.insert(run.manual_work());
                                            if (run.has_scheduled_at())
                                              running.times_.insert(
                                                  index_time(model::get_time(run.scheduled_at())));

@@ -153,10 +153,17 @@ OwedEntry undone_times(const LedgerRow& row) {
   return entry;
 }
 
+std::int64_t manual_entry_time(const store::PipelineRun& run) {
+  return index_time(
+      Instant::from_unix_nanos(run.manual_work() != 0 ? run.manual_work() : run.root().group()));
+}
+
 Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup& run) {
-  DK_ASSERT(run.has_scheduled_at());
-  const Instant time = model::get_time(run.scheduled_at());
+  DK_ASSERT(run.has_scheduled_at() || run.manual_work() != 0);
+  const Instant time = run.has_scheduled_at() ? model::get_time(run.scheduled_at())
+                                              : Instant::from_unix_nanos(run.manual_work());
   OwedEntry entry = entry_at(index_time(time));
+  if (!run.has_scheduled_at()) entry.set_kind(OwedEntry::MANUAL);
   DK_ASSIGN(const auto attempts, read_attempts(reader, run.uid(), run.group()));
   if (!attempts.empty()) entry.set_run(run.group());
   keep_failed_attempt(attempts, &entry);
@@ -179,8 +186,8 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
                                                  const std::string& owed_step) {
   const store::PipelineRun& run = pipeline.run();
   OwedEntry entry =
-      entry_at(index_time(run.has_scheduled_at() ? model::get_time(run.scheduled_at())
-                                                 : Instant::from_unix_nanos(run.root().group())));
+      entry_at(run.has_scheduled_at() ? index_time(model::get_time(run.scheduled_at()))
+                                      : manual_entry_time(run));
   DK_ASSIGN(const RootBackfill backfill, find_root_backfill(pipeline));
   entry.set_is_lost(backfill == RootBackfill::Lost);
   std::set<std::string> turned_off;
@@ -219,6 +226,8 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
   entry.set_steps(pipeline.graph().size());
   *entry.mutable_changed_at() = run.finished_at();
   DK_TRY(name_undone_step(pipeline, *first, &entry));
+  if (run.manual_work() == run.root().group() && entry.cause() != OwedEntry::CANCELED)
+    entry.set_is_separate(true);
   return std::optional(std::move(entry));
 }
 
@@ -241,6 +250,7 @@ Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& read
   store::OpenGroup run = finished_run_of(attempts);
   run.set_uid(uid);
   run.set_group(group);
+  run.set_manual_work(first.manual_work());
   if (first.has_scheduled_at()) *run.mutable_scheduled_at() = first.scheduled_at();
   if (first.has_inputs()) *run.mutable_inputs() = first.inputs();
   if (!first.has_scheduled_at() || !first.repeats().empty()) run.set_kind(store::OpenGroup::MANUAL);

@@ -13,7 +13,10 @@
 namespace dkron::state {
 
 OwedEntry undone_times(const store::LedgerRow& row);
-// A finished run for a scheduled time, which has not succeeded and has no pipeline run.
+// The time of the entry that a pipeline run without a scheduled time would get.
+std::int64_t manual_entry_time(const store::PipelineRun& run);
+// A finished run for a scheduled time or for manual work, which has not succeeded and has no
+// pipeline run.
 Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup& run);
 // Nullopt if every step has succeeded, was not needed, or was turned off by a user. The step at
 // which the time is already owed stays undone while it is disabled.

@@ -71,6 +71,7 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
   *run.mutable_root() = root_of(root);
   run.set_job(definition.name());
   run.set_lacks_inputs(root.lacks_inputs());
+  run.set_manual_work(root.manual_work());
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version >= kInputOriginsVersion)
     *run.mutable_origins() = find_input_origins(definition, root);

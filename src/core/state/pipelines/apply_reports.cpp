@@ -71,6 +71,7 @@ Result<std::optional<Pipeline>> create_for_report(Txn& txn, const ReportedStep& 
   if (is_root && (time.is_zero() || !row.repeats().empty()))
     root.set_kind(store::OpenGroup::MANUAL);
   if (row.is_backfill()) root.set_kind(store::OpenGroup::BACKFILL);
+  if (is_root) root.set_manual_work(row.manual_work());
   if (is_root && row.has_inputs()) *root.mutable_inputs() = row.inputs();
   if (is_root) *root.mutable_step()->mutable_received() = row.step().received();
   DK_ASSIGN(auto pipeline, create_reported_pipeline(txn, job->definition, root));

@@ -268,6 +268,7 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   if (!was_triggered && !replays_part)
     DK_TRY(add_untriggered_run(txn, *run, *id, state, &*pipeline));
   if (pipeline->run().finishes_owed()) run->set_finishes_owed(true);
+  if (*id == kRootStep) run->set_manual_work(pipeline->run().manual_work());
   DK_TRY(unblock_by_backfill(txn, pipeline->run(), state));
   DK_ASSIGN(auto step, pipeline->step(*id));
   step.set_uid(definition.uid());

@@ -10,12 +10,12 @@
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/start/rivals.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
 #include "lib/base/assert.h"
 #include "storage/store/keys.h"
-#include "core/state/start/rivals.h"
 
 namespace dkron::state {
 
@@ -124,6 +124,7 @@ store::Execution replacement_of(const store::Execution& lost, const store::DoneC
   if (lost.has_scheduled_at()) *row.mutable_scheduled_at() = lost.scheduled_at();
   if (lost.has_inputs()) *row.mutable_inputs() = lost.inputs();
   row.set_repeats(lost.repeats());
+  row.set_manual_work(lost.manual_work());
   row.set_root_group(lost.root_group());
   row.set_root_uid(lost.root_uid());
   if (lost.has_step()) *row.mutable_step() = lost.step();
@@ -284,6 +285,7 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   row.set_output_truncated(command.output_truncated());
   if (group != nullptr && group->has_inputs()) *row.mutable_inputs() = group->inputs();
   if (group != nullptr) row.set_repeats(group->repeats());
+  if (group != nullptr) row.set_manual_work(group->manual_work());
   if (group != nullptr) row.set_is_backfill(group->kind() == store::OpenGroup::BACKFILL);
   if (group != nullptr) row.set_root_group(group->root().group());
   if (group != nullptr && is_step(*group)) row.set_root_uid(root_of(*group).uid());
@@ -391,8 +393,8 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
   DK_ASSIGN(const bool has_succeeded, yields_to_late_success(txn, command.uid(), row));
   DK_ASSIGN(const bool would_overlap, would_retry_overlap(txn, definition, row));
   row.set_has_retry(target->phase() == store::Target::OPEN && !is_superseded && !has_succeeded &&
-                    !would_overlap &&
-                    !group->lacks_inputs() && is_retried(definition, *target, row));
+                    !would_overlap && !group->lacks_inputs() &&
+                    is_retried(definition, *target, row));
   DK_TRY(store_result(txn, command, row, state));
   target->set_success(command.success() || has_succeeded);
   if (command.success()) target->set_http_error(http_error_of(row));

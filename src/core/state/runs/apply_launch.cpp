@@ -8,6 +8,7 @@
 
 #include "core/state/cluster/rules.h"
 #include "core/state/index/rules.h"
+#include "core/state/runs/manual_work.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/runs/start_run.h"
@@ -270,6 +271,10 @@ Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& comman
   if (command.has_inputs()) *run.row.mutable_inputs() = command.inputs();
   run.row.set_repeats(command.repeats());
   if (command.has_scheduled_at()) *run.row.mutable_scheduled_at() = command.scheduled_at();
+  if (has_safe_defaults) {
+    DK_ASSIGN(const std::int64_t work, find_manual_work(txn.batch(), definition, command));
+    run.row.set_manual_work(work);
+  }
   // A run that its nodes have reported has already started.
   Outcome refusal;
   if (!command.is_recalled()) {

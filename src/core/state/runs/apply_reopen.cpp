@@ -34,6 +34,7 @@ store::OpenGroup reopened_run(std::uint64_t uid, const store::Execution& lost) {
   group.set_is_reopened(true);
   group.set_kind(lost.is_backfill() ? store::OpenGroup::BACKFILL : store::OpenGroup::MANUAL);
   group.set_repeats(lost.repeats());
+  group.set_manual_work(lost.manual_work());
   if (lost.root_group() != 0) group.mutable_root()->set_group(lost.root_group());
   if (lost.root_uid() != 0) {
     group.mutable_step();

@@ -89,7 +89,9 @@ Result<std::string> advise_on_needed_time(const OwedView& view, const store::Nee
 
 // "It needs ...". Empty if its needs are met, or will be without anybody's help.
 Result<std::string> describe_unmet_need(const OwedView& view, const OwedGroup& group, Instant now) {
-  if (group.job_count > 1 || group.example.pipeline_run() != 0) return "";
+  if (group.job_count > 1 || group.example.pipeline_run() != 0 ||
+      group.example.kind() == OwedEntry::MANUAL)
+    return "";
   DK_ASSIGN(const auto job, state::read_message<store::JobDefinition>(
                                 view.reader(), store::keys::definition(group.jobs.front())));
   if (job.needs().empty()) return "";
@@ -192,6 +194,11 @@ std::string caveat_of(const OwedGroup& group) {
 std::string group_title(const OwedGroup& group) {
   if (group.job_count > 1) return fmt::format("{} times of {} jobs", group.times, group.job_count);
   const std::string last = format_rfc3339(Instant::from_unix_nanos(group.last).floor_seconds());
+  if (group.example.kind() == OwedEntry::MANUAL)
+    return fmt::format(
+        "{}, {} {}", group.jobs.front(),
+        group.times == 1 ? "manual run of" : std::to_string(group.times) + " manual runs until",
+        last);
   if (group.times == 1) return group.jobs.front() + ", " + last;
   return fmt::format("{}, {} times until {}", group.jobs.front(), group.times, last);
 }

@@ -92,10 +92,34 @@ Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView
   return write_of(exchange, state::Kind::ResumePipeline, command);
 }
 
+Result<state::Write> plan_manual_mark(const Exchange& exchange, const store::Reader& reader,
+                                      const model::Job& job, const state::ResumeRequest& mark,
+                                      const OwedEntry& entry) {
+  if (!mark.marked_values().empty())
+    return invalid("that run of job " + job.name + " has no steps that could receive values");
+  DK_ASSIGN(const auto job_state,
+            state::read_message<store::JobState>(reader, store::keys::state(job.uid)));
+  DK_ASSIGN(const auto running, state::TimesInProgress::read(reader, job_state));
+  DK_ASSIGN(const bool is_running, running.has(entry));
+  if (is_running) return fail(ErrorCode::Conflict, "a repeat of that run is in progress");
+  store::ChangeOwedCommand command;
+  command.set_uid(job.uid);
+  command.set_action(store::ChangeOwedCommand::MARK);
+  command.set_reason(mark.mark_reason());
+  store::OwedRange& range = *command.add_ranges();
+  range.set_kind(OwedEntry::MANUAL);
+  range.set_first(entry.first());
+  range.set_last(entry.last());
+  return write_of(exchange, state::Kind::MarkOwed, command);
+}
+
 Result<state::Write> plan_time_mark(const Exchange& exchange, const store::Reader& reader,
                                     const state::ResumeRequest& mark, std::int64_t time,
                                     Instant now) {
   DK_ASSIGN(const auto job, state::require_job(reader, mark.marked_step()));
+  DK_ASSIGN(const auto manual, state::find_owed_from(reader, job.uid, OwedEntry::MANUAL, time));
+  if (manual && manual->last() == time)
+    return plan_manual_mark(exchange, reader, job, mark, *manual);
   if (job.is_child())
     return fail(ErrorCode::Conflict,
                 "no pipeline run has step " + job.name + " for " +

@@ -67,6 +67,7 @@ EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, cons
   return {true, false, "launch",
           std::string(has_steps ? "runs the whole pipeline" : "runs the job") +
               (entry.done_nodes().empty() ? "" : " on the nodes where it has not succeeded") +
+              (entry.kind() == OwedEntry::MANUAL ? ", with the inputs of that run" : "") +
               (is_latest ? " for the last time only" : "") +
               (job.definition.concurrency() == "replace" ? "; a regular run can replace it" : "")};
 }

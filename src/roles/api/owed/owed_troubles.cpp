@@ -20,6 +20,7 @@ Result<std::int64_t> find_troubled_time(const store::Reader& reader, const store
   if (attempts.empty()) return 0;
   const store::Execution& run = attempts.front();
   if (run.root_uid() != 0) return run.root_group() != 0 ? run.root_group() : run.group();
+  if (run.manual_work() != 0) return run.manual_work();
   return state::index_time(state::scheduled_time_of(run));
 }
 
@@ -28,7 +29,9 @@ Result<bool> owes_time(const store::Reader& reader, std::uint64_t uid, std::int6
   if (run && (run->is_owed() || !run->has_scheduled_at())) return run->is_owed();
   if (run) time = state::index_time(model::get_time(run->scheduled_at()));
   DK_ASSIGN(const auto entry, state::find_owed_around(reader, uid, time));
-  return entry.has_value();
+  if (entry) return true;
+  DK_ASSIGN(const auto manual, state::find_owed_from(reader, uid, state::OwedEntry::MANUAL, time));
+  return manual && manual->last() == time;
 }
 
 }  // namespace

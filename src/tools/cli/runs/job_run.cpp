@@ -131,7 +131,8 @@ Result<int> report_end(const ApiClient& client, const std::string& name, const s
 Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::string& path,
                                         const std::string& body) {
   if (auto reached = client.ask("GET", "/health/live"); !reached) return reached;
-  const net::Headers key = {{"Idempotency-Key", std::to_string(system_random().next())}};
+  const net::Headers key = {
+      {"Idempotency-Key", "dkron-cli-" + std::to_string(system_random().next())}};
   Duration away_since = system_clock().steady();
   for (bool is_announced = false;;) {
     const Duration asked_at = system_clock().steady();
@@ -329,8 +330,7 @@ Result<Reply> start_run(const Flags& flags, const std::string& name, const std::
   const bool streams = waits && !is_quiet && has_capability(client, name, "logs");
   const std::string path = job_path(name) + action +
                            "?wait=" + (waits && !streams ? "true" : "false") +
-                           concurrency_query(flags) +
-                           (consent.is_confirmed ? "&confirm=true" : "");
+                           concurrency_query(flags) + (consent.is_confirmed ? "&confirm=true" : "");
   const auto answer =
       waits ? run_to_the_end(client, path, body) : client.ask("POST", path, std::move(body));
   if (!answer) return fail(answer.error());
