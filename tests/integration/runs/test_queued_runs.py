@@ -161,9 +161,10 @@ class QueuedRuns(PipelineTest):
         self.assert_shown("pipeline show root", "of root: running")
         self.assert_shown("pipeline list root", " running +1 running")
         self.assert_shown("pipeline list", " running ")
-        self.assertEqual((self.latest("root")["status"], self.latest("root")["still_running"]), ("failed", True))
+        self.assertEqual((self.latest("root")["status"], self.latest("root")["still_running"]), ("running", True))
+        self.assertNotIn("manual", self.dkron("runs --outcome running").stdout)
         step = self.latest("root")["steps"][1]
-        self.assertEqual((step["outcome"], step["still_running"]), ("failed", True))
+        self.assertEqual((step["outcome"], step["still_running"]), ("running", True))
         self.gate.touch()
         eventually(lambda: self.latest("root")["status"] == "success", "its result")
 

@@ -40,6 +40,11 @@ RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, In
   summary.set_outcome(outcome_of(run));
   summary.set_http_error(http_error_of(run));
   summary.set_kind(run.kind());
+  // The row of a reopened run is rebuilt from an execution, which does not record its kind.
+  if (run.is_reopened() && run.kind() == store::OpenGroup::MANUAL && run.repeats().empty()) {
+    if (run.has_scheduled_at()) summary.set_kind(store::OpenGroup::SCHEDULED);
+    if (run.has_root()) summary.set_kind(store::OpenGroup::DEPENDENT);
+  }
   summary.set_scheduled_at(index_time(model::get_time(run.scheduled_at())));
   for (const store::Target& target : run.targets()) {
     summary.set_attempts(std::max(summary.attempts(), target.attempt()));

@@ -8,6 +8,7 @@
 #include "core/state/pipelines/turned_off.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -123,6 +124,17 @@ Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
   return running;
 }
 
+// Whether the entry's step was lost, but its node has returned and is still running it.
+Result<bool> TimesInProgress::has_returned_step(const OwedEntry& entry) const {
+  if (!entry.is_lost() || entry.pipeline_run() == 0) return false;
+  DK_ASSIGN(const auto step,
+            read_message<store::PipelineStep>(
+                *reader_, step_key(pipeline_root(uid_, entry.pipeline_run()), entry.step())));
+  DK_ASSIGN(const auto reopened, reader_->get(store::keys::group(step.uid(), entry.run())));
+  DK_ASSIGN(const auto cluster, read_cluster(*reader_));
+  return reopened && cluster_version_of(cluster) >= kSafeDefaultsVersion;
+}
+
 Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
   if (entry.kind() == OwedEntry::UNLISTED || entry.kind() == OwedEntry::MERGED) return false;
   if (times_.contains(time_to_finish(entry))) return true;
@@ -135,8 +147,10 @@ Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
     DK_ASSIGN(const auto run, find_pipeline_at(*reader_, uid_, time));
     if (run && is_running(*run)) return true;
   }
-  // A lost run that turns out not to have started is queued again.
   if (entry.run() == 0) return false;
+  DK_ASSIGN(const bool has_returned, has_returned_step(entry));
+  if (has_returned) return true;
+  // A lost run that turns out not to have started is queued again.
   DK_ASSIGN(const auto row,
             read_message<store::LedgerRow>(*reader_, store::keys::ledger(uid_, time)));
   return row.group() == 0 && row.reason() == store::LedgerRow::QUEUED;

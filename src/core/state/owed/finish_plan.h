@@ -24,6 +24,8 @@ class TimesInProgress {
   TimesInProgress(const store::Reader& reader, const store::JobState& job)
       : reader_(&reader), uid_(job.uid()), has_pipelines_(job.pipelines().active() > 0) {}
 
+  Result<bool> has_returned_step(const OwedEntry& entry) const;
+
   const store::Reader* reader_;
   std::uint64_t uid_;
   bool has_pipelines_;

@@ -151,6 +151,11 @@ Result<PipelineStep> PipelineView::read_step(StepId step) const {
       if (!attempt.canceled_by().empty()) canceled_by_[step] = attempt.canceled_by();
     }
   }
+  DK_ASSIGN(const bool has_returned, is_still_running(row));
+  if (has_returned) {
+    row.set_outcome(RunSummary::RUNNING);
+    row.clear_finished_at();
+  }
   if (row.open_runs() == 0) return row;
   DK_ASSIGN(auto open, state::find_message<store::OpenGroup>(
                            reader_, store::keys::group(row.uid(), row.group())));
@@ -260,13 +265,15 @@ std::string PipelineView::describe(const PipelineStep& step) const {
 Result<std::string> PipelineView::cause_of(const PipelineStep& step) const {
   // describe() says all about the others.
   const bool has_result = step.open_runs() == 0 && step.group() != 0 && step.marked_by().empty() &&
-                          step.outcome() != RunSummary::CANCELED && !state::may_have_run(step);
+                          step.outcome() != RunSummary::CANCELED &&
+                          step.outcome() != RunSummary::RUNNING && !state::may_have_run(step);
   if (!has_result || !is_shown(step.job())) return "";
   return causes_.of_finished_run(step.uid(), step.group());
 }
 
 Result<bool> PipelineView::is_still_running(const PipelineStep& step) const {
-  if (!state::may_have_run(step)) return false;
+  if (!step.is_lost() || step.open_runs() > 0 || step.outcome() == RunSummary::SUCCESS)
+    return false;
   DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
   return reopened.has_value();
 }
@@ -291,6 +298,7 @@ Result<std::string> PipelineView::find_cause() const {
   const auto failure = pipeline_.first_failure();
   if (!failure) return "";
   DK_ASSIGN(const auto step, read_step(*failure));
+  if (step.outcome() == RunSummary::RUNNING) return "";
   // Only these steps are described with a verb: "failed on some nodes", but "was skipped".
   const bool has_failed = (!step.is_replaced() || step.open_runs() > 0) &&
                           (step.outcome() == RunSummary::PARTIALLY_FAILED ||

@@ -57,15 +57,15 @@ Result<void> write_pipeline_summary(JsonWriter& json, const PipelineView& view) 
     ++outcomes[outcome];
   }
   DK_ASSIGN(const std::string cause, view.find_cause());
-  DK_ASSIGN(const Instant end, find_pipeline_end(view.pipeline()));
+  DK_ASSIGN(const bool has_returned_step, view.has_returned_step());
+  DK_ASSIGN(const Instant end, has_returned_step ? Instant() : find_pipeline_end(view.pipeline()));
   // Released programs expect the runs of a canceled backfill to have failed.
   const bool is_canceled = run.stop() == store::PipelineRun::CANCELED;
   json.field("id", view.id()).field("job", view.name_of(run.job()));
-  json.field("status", state::is_running(run)      ? "running"
-                       : state::has_succeeded(run) ? "success"
-                       : is_canceled               ? "cancelled"
-                                                   : "failed");
-  DK_ASSIGN(const bool has_returned_step, view.has_returned_step());
+  json.field("status", state::is_running(run) || has_returned_step ? "running"
+                       : state::has_succeeded(run)                 ? "success"
+                       : is_canceled                               ? "cancelled"
+                                                                   : "failed");
   json.field_if_set("still_running", has_returned_step).field("is_backfill", run.is_backfill());
   json.field("scheduled_at", stored_time_json(run.scheduled_at()));
   json.field("started_at", nanos_or_null(run.root().group()));

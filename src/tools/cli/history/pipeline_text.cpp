@@ -21,18 +21,9 @@ constexpr std::size_t kTreeIndentLimit = 48;
 constexpr std::string_view kOwnFailures[] = {"failed",  "partially_failed", "cancelled",
                                              "skipped", "missed",           "unknown"};
 
-// Programs get the outcome that was recorded when the node was lost.
-bool is_shown_as_running(const json::object& step_or_run) {
-  return is_true(step_or_run, "still_running") && prints_to_terminal();
-}
-
-std::string run_status_text(const json::object& run) {
-  return is_shown_as_running(run) ? "running" : text_or_dash(run, "status");
-}
-
 std::string step_outcome_cell(const json::object& step) {
-  return is_shown_as_running(step) ? "running (its node was lost, and has returned)"
-                                   : text_of(step, "text");
+  return is_true(step, "still_running") ? "running (its node was lost, and has returned)"
+                                        : text_of(step, "text");
 }
 
 std::string step_counts_text(const json::object& run) {
@@ -40,12 +31,6 @@ std::string step_counts_text(const json::object& run) {
   if (const json::value* given = run.if_contains("counts"); given && given->is_object()) {
     for (const auto& count : given->get_object())
       counts[count.key()] = config::read_int(text_of(given->get_object(), count.key()));
-  }
-  for (const json::value& step : array_in(run, "steps")) {
-    if (!step.is_object() || !is_shown_as_running(step.get_object())) continue;
-    const std::string recorded = text_of(step.get_object(), "outcome");
-    if (--counts[recorded] == 0) counts.erase(recorded);
-    ++counts["running"];
   }
   return joined(counts, ", ",
                 [](const auto& count) { return std::to_string(count.second) + " " + count.first; });
@@ -62,7 +47,7 @@ json::object latest_run_of(const json::object& root) {
 }
 
 std::string latest_status_cell(const json::object& root) {
-  return run_status_text(latest_run_of(root));
+  return text_or_dash(latest_run_of(root), "status");
 }
 
 std::string latest_steps_cell(const json::object& root) {
@@ -82,16 +67,15 @@ constexpr Column kPipelineColumns[] = {
     {"ACTIVE", "active_runs max_active_runs", active_runs_cell},
     {"LATEST-RUN", "runs/0/id", text_or_dash},
     {"STARTED", "runs/0/started_at", time_of},
-    {"STATUS", "runs/0/status runs/0/still_running", latest_status_cell},
+    {"STATUS", "runs/0/status", latest_status_cell},
     {"STEPS", "runs/0/counts", latest_steps_cell},
     {"NOTE", "runs/0/cause failed_pipeline_run", pipeline_note_cell}};
-constexpr Column kPipelineRunColumns[] = {
-    {"RUN", "id"},
-    {"ROOT", "job"},
-    {"SCHEDULED", "scheduled_at", time_of},
-    {"STARTED", "started_at", time_of},
-    {"STATUS", "status still_running", run_status_text},
-    {"STEPS", "counts steps/0/outcome steps/0/still_running", step_counts_text}};
+constexpr Column kPipelineRunColumns[] = {{"RUN", "id"},
+                                          {"ROOT", "job"},
+                                          {"SCHEDULED", "scheduled_at", time_of},
+                                          {"STARTED", "started_at", time_of},
+                                          {"STATUS", "status", text_or_dash},
+                                          {"STEPS", "counts", step_counts_text}};
 constexpr Column kStepColumns[] = {{"STEP", "+label"},
                                    {"OUTCOME", "text still_running", step_outcome_cell},
                                    {"DURATION", "started_at finished_at", elapsed_text},
@@ -219,7 +203,7 @@ std::string step_names_text(const std::vector<std::string>& names) {
 
 std::string pipeline_text(const json::object& run, const std::string& job) {
   std::string text = "Pipeline run " + text_of(run, "id") + " of " + text_of(run, "job") + ": " +
-                     run_status_text(run) + "\nStarted at " + time_of(run, "started_at");
+                     text_or_dash(run, "status") + "\nStarted at " + time_of(run, "started_at");
   if (!text_of(run, "scheduled_at").empty())
     text += (is_true(run, "is_backfill") ? ", as a backfill of " : ", scheduled for ") +
             time_of(run, "scheduled_at");
