@@ -93,6 +93,7 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
       const store::DoneCommand done = lost_result(
           group, target, target.phase() == store::Target::OPEN ? kLostOutput : kWaitingOutput, now);
       store::Execution row = execution_row(done, definition->name(), &group);
+      DK_TRY(make_start_unique(txn, done, *state, &row));
       DK_TRY(link_attempt(txn, group, target, &row));
       DK_TRY(count_attempt(txn, done, target, &group, &row));
       DK_TRY(store_result(txn, done, row, &*state));

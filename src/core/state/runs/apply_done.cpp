@@ -306,6 +306,17 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   return row;
 }
 
+Result<void> make_start_unique(Txn& txn, const store::DoneCommand& command,
+                               const store::JobState& state, store::Execution* row) {
+  const Instant end = get_time(command.finished_at());
+  if (command.has_started_at() || command.success() || end > get_time(state.last_error()))
+    return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kSafeDefaultsVersion)
+    set_time(row->mutable_started_at(), end - nanoseconds(1 + state.error_count() % 999'999));
+  return {};
+}
+
 bool speaks_for_job(const store::OpenGroup& group) {
   return !group.is_replaced() && !group.is_reopened() && group.kind() != store::OpenGroup::BACKFILL;
 }
@@ -385,6 +396,7 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
                                store::Target* target, store::JobState* state) {
   const bool was_waiting = target->phase() != store::Target::OPEN;
   store::Execution row = execution_row(command, definition.name(), group);
+  DK_TRY(make_start_unique(txn, command, *state, &row));
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && group->is_outdated();
   DK_TRY(link_attempt(txn, *group, *target, &row));

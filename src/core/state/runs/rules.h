@@ -50,6 +50,10 @@ store::DoneCommand lost_result(const store::OpenGroup& group, const store::Targe
 // The record of a finished attempt. `group` is null if its run has finished.
 store::Execution execution_row(const store::DoneCommand& command, const std::string& job_name,
                                const store::OpenGroup* group);
+// An attempt without a start gets its end as one, which is part of its ID. This keeps that apart
+// from the IDs of the job's other attempts that end at the same time.
+Result<void> make_start_unique(Txn& txn, const store::DoneCommand& command,
+                               const store::JobState& state, store::Execution* row);
 // Whether no attempt is open and no retry is pending.
 bool is_complete(const store::OpenGroup& group);
 // A replaced run and a backfill run say nothing about how the job is doing now, so they set no
