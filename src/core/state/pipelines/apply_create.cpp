@@ -8,6 +8,7 @@
 #include "core/state/machine.h"
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/steps/repairs.h"
 #include "core/state/runs/rules.h"
 #include "core/state/start/facts.h"
 #include "domain/model/rows.h"

@@ -7,6 +7,7 @@
 #include "core/state/pipelines/replay_plan.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
+#include "core/state/pipelines/steps/repairs.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"

@@ -73,11 +73,4 @@ Result<ResumePlan> reopen_one_step(StepId id, PartId part, bool has_started, Pip
 Result<ResumePlan> reopen_from_step(StepId id, PartId part, std::vector<bool> repeated,
                                     Pipeline* pipeline);
 
-// Gives the step's row the outcome, the reason and the values of the mark.
-Result<void> count_as_success(const Pipeline& pipeline, StepId id, const ResumeRequest& mark,
-                              store::PipelineStep* step);
-
-// Has the step wait again, for those of its parents that are not done.
-Result<void> wait_again(StepId id, Pipeline* pipeline);
-
 }  // namespace dkron::state
