@@ -113,6 +113,7 @@ enum class Kind : std::uint16_t {
   ForgetFinishedJobs = 108,
   UpdateRoster = 109,
   RecordJournals = 110,
+  MarkOwed = 119,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -1,5 +1,6 @@
 // What users ask of the list: finishing, dismissing, and marking a time as done.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "core/state/backfill/backfill_plan.h"
@@ -40,6 +41,11 @@ Result<void> record_closure(Txn& txn, const Command& command,
   *closures.add_list() = std::move(closure);
   closures.mutable_list()->DeleteSubrange(0,
                                           std::max(closures.list_size() - kOwedClosuresLimit, 0));
+  int ranges = 0;
+  for (auto& kept : *closures.mutable_list() | std::views::reverse) {
+    ranges += kept.ranges_size();
+    if (ranges > kClosedRangesLimit) kept.clear_ranges();
+  }
   txn.put(owed_closures_key(command.uid()), closures);
   return {};
 }
@@ -74,21 +80,15 @@ Result<void> note_dismissed_in_ledger(OwedList& list, const std::vector<OwedEntr
 Result<std::uint64_t> dismiss_entries(OwedList& list, const ChangeOwedCommand& command,
                                       const std::vector<OwedEntry>& entries) {
   if (entries.empty()) return 0;
-  store::OwedClosures::Closure closure;
-  closure.set_first(INT64_MAX);
-  for (const OwedEntry& entry : entries) {
-    DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
-    closure.set_first(std::min(closure.first(), entry.first()));
-    closure.set_last(std::max(closure.last(), entry.last()));
-    closure.set_count(closure.count() + entry.count());
-  }
+  for (const OwedEntry& entry : entries) DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
   DK_TRY(note_dismissed_in_ledger(list, entries, command.by()));
-  DK_TRY(record_closure(list.txn(), command, closure));
-  return closure.count();
+  return record_decision(list.txn(), command, entries);
 }
 
 bool is_changed_by(const ChangeOwedCommand& command, const OwedEntry& entry) {
   if (command.action() == ChangeOwedCommand::DISMISS) return true;
+  if (command.action() == ChangeOwedCommand::MARK)
+    return entry.kind() != OwedEntry::UNLISTED && entry.kind() != OwedEntry::MERGED;
   if (command.action() == ChangeOwedCommand::CANCEL)
     return entry.progress() == OwedEntry::REQUESTED;
   return entry.progress() == OwedEntry::IDLE && entry.kind() != OwedEntry::UNLISTED &&
@@ -119,7 +119,9 @@ Result<std::string> why_unmarkable(const store::Reader& reader, const FoundJob& 
   DK_ASSIGN(const auto run, find_pipeline_at(reader, uid, instant));
   if (run || (listed && listed->pipeline_run() != 0))
     return "that time has a pipeline run; mark its step";
-  if (job.state.dependent_jobs().empty() || !is_at_active_limit(job.definition, job.state))
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (job.state.dependent_jobs().empty() || !is_at_active_limit(job.definition, job.state) ||
+      cluster_version_of(cluster) >= kSafeDefaultsVersion)
     return "";
   return "the job is at its max_active_runs; try again when a pipeline run has finished";
 }
@@ -162,9 +164,46 @@ Result<Outcome> mark_root_repeat(OwedList& list, const store::MarkTimeCommand& c
 
 }  // namespace
 
+Result<std::vector<OwedEntry>> take_selected(OwedList& list, const ChangeOwedCommand& command) {
+  std::vector<OwedEntry> entries;
+  for (const store::OwedRange& range : command.ranges()) {
+    // A LATEST entry may have got further times since the user saw it. A mark is not for those.
+    const bool may_grow =
+        range.kind() == OwedEntry::LATEST && command.action() != ChangeOwedCommand::MARK;
+    DK_ASSIGN(const auto taken,
+              list.take(range.kind(), range.first(), may_grow ? INT64_MAX : range.last(),
+                        [&](const OwedEntry& one) {
+                          return one.first() <= range.last() && is_changed_by(command, one);
+                        }));
+    entries.insert(entries.end(), taken.begin(), taken.end());
+  }
+  return entries;
+}
+
+Result<std::uint64_t> record_decision(Txn& txn, const ChangeOwedCommand& command,
+                                      const std::vector<OwedEntry>& entries) {
+  DK_ASSERT(!entries.empty());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  store::OwedClosures::Closure closure;
+  closure.set_is_mark(command.action() == ChangeOwedCommand::MARK);
+  closure.set_first(INT64_MAX);
+  for (const OwedEntry& entry : entries) {
+    closure.set_first(std::min(closure.first(), entry.first()));
+    closure.set_last(std::max(closure.last(), entry.last()));
+    closure.set_count(closure.count() + entry.count());
+    if (version < kSafeDefaultsVersion || entries.size() == 1) continue;
+    store::OwedRange& range = *closure.add_ranges();
+    range.set_first(entry.first());
+    range.set_last(entry.last());
+  }
+  DK_TRY(record_closure(txn, command, closure));
+  return closure.count();
+}
+
 Result<void> prepare_change_owed(const PrepareContext& context, ChangeOwedCommand* command) {
   if (command->ranges_size() > kOwedRangesLimit ||
-      !ChangeOwedCommand::Action_IsValid(command->action()))
+      !ChangeOwedCommand::Action_IsValid(command->action()) ||
+      command->action() == ChangeOwedCommand::MARK)
     return invalid("the request has too many ranges, or an unknown action");
   DK_TRY(model::check_optional_reason(command->reason()));
   model::set_time(command->mutable_now(), context.now);
@@ -178,26 +217,18 @@ Result<Outcome> apply_change_owed(Txn& txn, const ChangeOwedCommand& command) {
   const bool is_finish = command.action() == ChangeOwedCommand::FINISH;
   if (is_finish && list->job().state.owed().requested() == 0)
     DK_TRY(make_room_for_backfill(txn, command.uid(), kBackfillTimesLimit));
-  std::vector<OwedEntry> entries;
-  for (const store::OwedRange& range : command.ranges()) {
-    // A LATEST entry may have got further times since the user saw it.
-    const std::int64_t last = range.kind() == OwedEntry::LATEST ? INT64_MAX : range.last();
-    DK_ASSIGN(const auto taken,
-              list->take(range.kind(), range.first(), last, [&](const OwedEntry& one) {
-                return one.first() <= range.last() && is_changed_by(command, one);
-              }));
-    entries.insert(entries.end(), taken.begin(), taken.end());
-  }
+  DK_ASSIGN(auto entries, take_selected(*list, command));
   std::uint64_t times = 0;
   if (command.action() == ChangeOwedCommand::DISMISS) {
     DK_ASSIGN(times, dismiss_entries(*list, command, entries));
     entries.clear();
   }
   for (OwedEntry& entry : entries) {
-    times += entry.kind() == OwedEntry::LATEST ? 1 : entry.count();
+    times += count_times_to_finish(entry);
     entry.set_progress(is_finish ? OwedEntry::REQUESTED : OwedEntry::IDLE);
     entry.set_requested_by(is_finish ? command.by() : "");
     *entry.mutable_requested_at() = command.now();
+    entry.clear_awaits_turn();
     DK_TRY(list->put(entry));
   }
   DK_TRY(list->save());
@@ -264,8 +295,11 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
     root.set_mark_reason(command.reason());
     if (listed) *root.mutable_values() = listed->root_success().values();
     for (const auto& [name, value] : command.values()) (*root.mutable_values())[name] = value;
+    const auto stop = command.doubts_steps()                  ? store::PipelineRun::RESTORED
+                      : is_at_active_limit(definition, state) ? store::PipelineRun::AT_LIMIT
+                                                              : store::PipelineRun::NOT_STOPPED;
     DK_TRY(begin_pipeline_after_root(txn, definition, run.root().group(), time, std::move(root),
-                                     command.doubts_steps()));
+                                     stop));
   }
   // A time that has succeeded as a whole before keeps its pipeline run.
   DK_ASSIGN(const auto whole, find_pipeline_at(txn.batch(), command.uid(), time));

@@ -24,6 +24,8 @@ class TimesInProgress {
   TimesInProgress(const store::Reader& reader, const store::JobState& job)
       : reader_(&reader), uid_(job.uid()), has_pipelines_(job.pipelines().active() > 0) {}
 
+  Result<bool> has_returned_step(const OwedEntry& entry) const;
+
   const store::Reader* reader_;
   std::uint64_t uid_;
   bool has_pipelines_;
@@ -54,6 +56,8 @@ struct FinishPlan {
 
 // Whether the job's starts_at has not come, or it has expired.
 bool is_outside_period(const store::JobDefinition& job, Instant now);
+// Whether a launch for the entry leaves out its done nodes.
+bool spares_nodes(const store::JobState& job, const OwedEntry& entry);
 // It assumes the user's consent, and leaves needs and nodes to the leader.
 Result<FinishPlan> plan_finish(const store::Reader& reader, const FoundJob& job,
                                const TimesInProgress& running, const OwedEntry& entry, Instant now);

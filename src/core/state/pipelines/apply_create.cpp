@@ -8,6 +8,7 @@
 #include "core/state/machine.h"
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/steps/repairs.h"
 #include "core/state/runs/rules.h"
 #include "core/state/start/facts.h"
 #include "domain/model/rows.h"
@@ -56,12 +57,22 @@ Result<std::optional<store::PipelineRun>> take_over_time(Txn& txn, const store::
   return earlier;
 }
 
+bool can_have_parts(const PipelineGraph& graph) {
+  bool is_any_repeating = false;
+  for (StepId id = 0; id < graph.size(); ++id) {
+    if (graph.count_parts(id) > kPartsLimit) return false;
+    is_any_repeating |= graph.is_repeating(id);
+  }
+  return is_any_repeating;
+}
+
 Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
                               store::OpenGroup root) {
   store::PipelineRun run;
   *run.mutable_root() = root_of(root);
   run.set_job(definition.name());
   run.set_lacks_inputs(root.lacks_inputs());
+  run.set_manual_work(root.manual_work());
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version >= kInputOriginsVersion)
     *run.mutable_origins() = find_input_origins(definition, root);
@@ -79,6 +90,7 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
     DK_ASSIGN(graph, read_current_graph(txn.batch(), definition.name()));
     txn.put(graph_key(root.uid(), run.graph_id()), graph->row());
   }
+  run.set_has_parts(version >= kSafeDefaultsVersion && can_have_parts(*graph));
   return Pipeline(txn.batch(), std::move(run), std::move(graph));
 }
 
@@ -117,6 +129,7 @@ Result<bool> begin_at_step(Txn& txn, const std::string& step, Pipeline pipeline)
   store::PipelineRun& run = pipeline.run();
   run.set_is_backfill(true);
   run.set_from_step(step);
+  run.clear_has_parts();  // The steps that it leaves out have no runs that could be their sources.
   const PipelineGraph& graph = pipeline.graph();
   const auto first = graph.find(step);
   if (!first) return false;
@@ -221,9 +234,9 @@ Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline) {
 
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root,
-                                       bool doubts_steps) {
+                                       store::PipelineRun::Stop stop) {
   DK_ASSIGN(auto pipeline, new_pipeline_at(txn, definition, id, time));
-  if (doubts_steps) pipeline.run().set_stop(store::PipelineRun::RESTORED);
+  pipeline.run().set_stop(stop);
   pipeline.run().set_is_backfill(true);
   pipeline.run().set_finishes_owed(true);
   DK_TRY(take_over_time(txn, pipeline.run(), false));
@@ -245,14 +258,19 @@ Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
 }
 
 // A claim outlives its run, for as long as the ledger can show the time as missed.
-Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed) {
-  if (!run.has_scheduled_at() || run.superseded_by() != 0) return {};
-  const std::uint64_t uid = run.root().uid();
-  const Instant time = model::get_time(run.scheduled_at());
+Result<void> forget_old_claims(Txn& txn, std::uint64_t uid, Instant time) {
   DK_ASSIGN(const auto claimed, list_claimed_times(txn.batch(), uid));
   for (const Instant other : claimed) {
     if (time - other > kLedgerAgeLimit) txn.batch().erase(pipeline_time_key(uid, other));
   }
+  return {};
+}
+
+Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed) {
+  if (!run.has_scheduled_at() || run.superseded_by() != 0) return {};
+  const std::uint64_t uid = run.root().uid();
+  const Instant time = model::get_time(run.scheduled_at());
+  DK_TRY(forget_old_claims(txn, uid, time));
   store::PipelineTime row;
   row.set_group(run.root().group());
   row.set_is_claimed(is_claimed);

@@ -7,6 +7,7 @@
 #include "core/state/pipelines/replay_plan.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
+#include "core/state/pipelines/steps/repairs.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
@@ -43,6 +44,7 @@ Result<void> record_resume(Txn& txn, const ResumePlan& plan, const std::string& 
     run.clear_stop();
     run.clear_canceled_by();
   }
+  if (plan.awaits_turn) run.set_stop(store::PipelineRun::AT_LIMIT);
   if (plan.jobs.empty()) return {};
   run.set_resumes(run.resumes() + 1);
   run.set_resumed_by(by);
@@ -52,6 +54,14 @@ Result<void> record_resume(Txn& txn, const ResumePlan& plan, const std::string& 
 }
 
 // The job no longer needs attention for the run that a user has made up for.
+Result<void> show_marked_success(Txn& txn, const store::PipelineStep& step) {
+  DK_ASSIGN(auto job, txn.find_job(step.uid()));
+  if (!job || step.group() == 0 || job->state.status_group() != step.group()) return {};
+  job->state.set_status("success");
+  txn.put_state(job->definition, &job->state);
+  return {};
+}
+
 Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, StepId id,
                          Pipeline* pipeline) {
   DK_ASSIGN(auto step, pipeline->step(id));
@@ -63,11 +73,7 @@ Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, 
   DK_TRY(call_hooks(&Hooks::step_marked, txn, step.uid(), pipeline->run().root(),
                     model::get_time(pipeline->run().scheduled_at()),
                     model::get_time(command.now())));
-  DK_ASSIGN(auto job, txn.find_job(step.uid()));
-  if (!job || step.group() == 0 || job->state.status_group() != step.group()) return {};
-  job->state.set_status("success");
-  txn.put_state(job->definition, &job->state);
-  return {};
+  return show_marked_success(txn, step);
 }
 
 }  // namespace
@@ -112,6 +118,37 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
   return accept(command.root());
 }
 
+Result<std::vector<std::uint64_t>> mark_all_steps(Txn& txn, const std::string& by,
+                                                  const std::string& reason, Instant now,
+                                                  Pipeline* pipeline) {
+  store::PipelineRun& run = pipeline->run();
+  std::vector<std::uint64_t> uids;
+  if (is_running(run)) return uids;
+  ResumeRequest mark;
+  mark.set_mark_reason(reason);
+  for (StepId id = 0; id < pipeline->graph().size(); ++id) {
+    const StepPhase phase = pipeline->phase(id);
+    if (phase == StepPhase::Succeeded || phase == StepPhase::LeftOut) continue;
+    DK_ASSIGN(const auto verdict, pipeline->judge(id));
+    DK_ASSIGN(auto step, pipeline->step(id));
+    if (verdict.phase == StepPhase::Triggered) {
+      DK_TRY(count_as_success(*pipeline, id, mark, &step));
+      step.set_marked_by(by);
+      if (!step.has_finished_at()) model::set_time(step.mutable_finished_at(), now);
+      DK_TRY(pipeline->put(id, step));
+      uids.push_back(step.uid());
+    } else if (phase != StepPhase::NotNeeded) {
+      DK_TRY(pipeline->put(id, Pipeline::Verdict{StepPhase::NotNeeded}));
+    }
+    DK_TRY(show_blocked(txn, run, step.job(), ""));
+    DK_TRY(show_marked_success(txn, step));
+  }
+  if (!uids.empty() && uids.front() == run.root().uid()) DK_TRY(claim_time(txn, run, true));
+  DK_TRY(record_resume(txn, {}, by, pipeline));
+  DK_TRY(save_and_advance(txn, pipeline, now));
+  return uids;
+}
+
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
                           Outcome* refusal) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
@@ -144,7 +181,7 @@ Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDef
 Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline) {
   if (!is_unsuccessful(pipeline->phase(id))) return {};
   Pipeline resumed = *pipeline;
-  DK_ASSIGN(const auto plan, reopen_one_step(id, true, &resumed));
+  DK_ASSIGN(const auto plan, reopen_one_step(id, 0, true, &resumed));
   if (plan.jobs.empty()) return {};
   *pipeline = std::move(resumed);
   return record_resume(txn, plan, "unknown", pipeline);

@@ -33,17 +33,19 @@ Result<void> finish_time_from_step(Txn& txn, const store::JobDefinition& definit
 Result<Pipeline> create_reported_pipeline(Txn& txn, const store::JobDefinition& definition,
                                           const store::OpenGroup& root);
 // Both are for a time whose root has succeeded outside of a pipeline run, or is marked as done.
-// `root` has its values, and its run or its mark. With `doubts_steps`, no step starts, and those
-// that could follow are recorded as "may have run".
+// `root` has its values, and its run or its mark. With a `stop`, no step starts, and
+// those that could follow are skipped for it.
 Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline);
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root,
-                                       bool doubts_steps = false);
+                                       store::PipelineRun::Stop stop = {});
 // Later runs get new graphs if the dependencies differ. A job that does not exist has none.
 Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
                                   const store::JobDefinition& after);
 // Whether the run's root stands for its scheduled time, which is then no longer missed.
 Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed);
+// Call it when `time` is claimed.
+Result<void> forget_old_claims(Txn& txn, std::uint64_t uid, Instant time);
 
 // apply_steps.cpp
 // Makes a new run a step of its root's pipeline run, or the root of a new one if the job has
@@ -140,6 +142,10 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command);
+// Marks every step of a finished run that is needed and has not succeeded. Returns their jobs.
+Result<std::vector<std::uint64_t>> mark_all_steps(Txn& txn, const std::string& by,
+                                                  const std::string& reason, Instant now,
+                                                  Pipeline* pipeline);
 // A replay that could not continue its pipeline run would leave the same steps for a resume.
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
                           Outcome* refusal);

@@ -10,12 +10,12 @@
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/start/rivals.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
 #include "lib/base/assert.h"
 #include "storage/store/keys.h"
-#include "core/state/start/rivals.h"
 
 namespace dkron::state {
 
@@ -124,6 +124,7 @@ store::Execution replacement_of(const store::Execution& lost, const store::DoneC
   if (lost.has_scheduled_at()) *row.mutable_scheduled_at() = lost.scheduled_at();
   if (lost.has_inputs()) *row.mutable_inputs() = lost.inputs();
   row.set_repeats(lost.repeats());
+  row.set_manual_work(lost.manual_work());
   row.set_root_group(lost.root_group());
   row.set_root_uid(lost.root_uid());
   if (lost.has_step()) *row.mutable_step() = lost.step();
@@ -284,6 +285,7 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   row.set_output_truncated(command.output_truncated());
   if (group != nullptr && group->has_inputs()) *row.mutable_inputs() = group->inputs();
   if (group != nullptr) row.set_repeats(group->repeats());
+  if (group != nullptr) row.set_manual_work(group->manual_work());
   if (group != nullptr) row.set_is_backfill(group->kind() == store::OpenGroup::BACKFILL);
   if (group != nullptr) row.set_root_group(group->root().group());
   if (group != nullptr && is_step(*group)) row.set_root_uid(root_of(*group).uid());
@@ -302,6 +304,17 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
     if (is_it && !target.canceled_by().empty()) row.set_canceled_by(target.canceled_by());
   }
   return row;
+}
+
+Result<void> make_start_unique(Txn& txn, const store::DoneCommand& command,
+                               const store::JobState& state, store::Execution* row) {
+  const Instant end = get_time(command.finished_at());
+  if (command.has_started_at() || command.success() || end > get_time(state.last_error()))
+    return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kSafeDefaultsVersion)
+    set_time(row->mutable_started_at(), end - nanoseconds(1 + state.error_count() % 999'999));
+  return {};
 }
 
 bool speaks_for_job(const store::OpenGroup& group) {
@@ -383,6 +396,7 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
                                store::Target* target, store::JobState* state) {
   const bool was_waiting = target->phase() != store::Target::OPEN;
   store::Execution row = execution_row(command, definition.name(), group);
+  DK_TRY(make_start_unique(txn, command, *state, &row));
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && group->is_outdated();
   DK_TRY(link_attempt(txn, *group, *target, &row));
@@ -391,8 +405,8 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
   DK_ASSIGN(const bool has_succeeded, yields_to_late_success(txn, command.uid(), row));
   DK_ASSIGN(const bool would_overlap, would_retry_overlap(txn, definition, row));
   row.set_has_retry(target->phase() == store::Target::OPEN && !is_superseded && !has_succeeded &&
-                    !would_overlap &&
-                    !group->lacks_inputs() && is_retried(definition, *target, row));
+                    !would_overlap && !group->lacks_inputs() &&
+                    is_retried(definition, *target, row));
   DK_TRY(store_result(txn, command, row, state));
   target->set_success(command.success() || has_succeeded);
   if (command.success()) target->set_http_error(http_error_of(row));
