@@ -74,7 +74,7 @@ class StaleSurvivor(ClusterTest):
         self.work.repair()
         self.gate.touch()
         leader = self.nodes.wait_leader()
-        eventually(lambda: self.done() == KINDS and not leader.get("/v1/busy"), "all of them have run", 40)
+        eventually(lambda: all(leader.get(f"/v1/jobs/{name}")["success_count"] for name in KINDS), "all have run")
         self.lose_the_rest()
 
     def check_that_all_may_have_run(self):
@@ -148,7 +148,7 @@ class OnTerminal(ClusterTest):
         stopped = time.time()
         self.assertLess(stopped + 1, due, "the job may have been launched")
         eventually(lambda: time.time() > due + 1, "the job is due")
-        with Terminal("recover", "--api-addr", survivor.address) as terminal:
+        with Terminal("recover", "--api-addr", survivor.address, cwd=survivor.directory) as terminal:
             terminal.expect("report.*it may have run, so it is owed instead")
             terminal.answer("When did they stop? (press Enter if you do not know):", stamp(stopped))
             terminal.expect("Stopped at:")
