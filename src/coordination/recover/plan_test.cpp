@@ -335,10 +335,9 @@ TEST(Plan, doubts_the_jobs_of_lost_servers_until_the_time_at_which_they_stopped)
   const auto starting = [&survivor](Instant stopped_at) -> Result<std::string> {
     PlanOptions options;
     options.stopped_at = stopped_at;
-    const auto plan = make_plan({survivor}, options, kNow).transform([](const Plan& made) {
-      return parse_plan(to_json(made)).value();
-    });
+    const auto plan = make_plan({survivor}, options, kNow);
     if (!plan) return fail(plan.error());
+    EXPECT_EQ(parse_plan(to_json(*plan)).value().stopped_at, plan->stopped_at);
     std::string names;
     for (const runner::DueJob& job : plan->outlook.due_jobs) {
       EXPECT_EQ(job.may_have_run, job.runs == 0) << job.name;

@@ -29,12 +29,17 @@ Instant get_time(const store::Time& message) {
 }
 
 Duration stored_default_window(const Job& job) {
-  if (job.missed_runs || job.has_former_defaults) return Duration(0);
+  if (job.missed_runs || job.has_former_defaults || job.schedule.starts_with("@at "))
+    return Duration(0);
   const Duration window = job.missed().window;
   return window == MissedRuns::kDefaultWindow ? Duration(0) : window;
 }
 
+// All timers have the same one, so they do not store it.
 Duration default_window_of(const store::JobDefinition& d) {
+  const bool is_timer =
+      d.schedule().starts_with("@at ") && d.parent_job().empty() && d.parents().empty();
+  if (is_timer && d.has_version12_defaults() && !d.has_missed_runs()) return hours(1);
   return std::max(Duration(d.default_window_ns()), MissedRuns::kDefaultWindow);
 }
 

@@ -125,7 +125,8 @@ class Simulate(ServerTest):
         result = run_dkron(*check, "-o", "yaml", environment=places)
         self.assertEqual((result.returncode, result.stderr), (0, ""))
         self.assertRegex(result.stdout, r"(?m)^runs: 168$")
-        result = run_dkron(*check, "--duration", "sync=90m", "--outage", "2035-03-20T00:30:00Z/2h", environment=places)
+        result = run_dkron(*check, "--duration", "sync=90m", "--outage", "2035-03-20T00:30:00Z/121m",
+                           environment=places)
         self.assertEqual(result.returncode, 1)
         self.assertRegex(result.stdout, r"(?m)^sync +1h30m0s \(given\) +84 +1 +82 +0 +2 ")
         self.assertEqual(result.stderr, "Check failed: overlap: runs are skipped by overlap: sync\n"

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <string>
 
 namespace dkron::model {
 
@@ -23,26 +25,50 @@ std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Inst
   return runs;
 }
 
-Duration default_missed_window(const Job& job) {
-  constexpr std::size_t kRunsCompared = 16;
+namespace {
+
+Duration compute_missed_window(const Job& job) {
+  constexpr int kRunsCompared = 16;
   constexpr Instant kComparedFrom = Instant::from_unix(1'735'689'600);  // 2025-01-01
-  if (job.has_former_defaults || job.is_child() || job.schedule == "@manually")
-    return MissedRuns::kDefaultWindow;
-  if (job.schedule.starts_with("@at ")) return hours(1);
   Job times;
   times.name = job.name;
   times.schedule = job.schedule;
   times.schedules = job.schedules;
   times.timezone = "UTC";  // A change of daylight saving time must not affect the result.
   const auto schedule = parse_schedule(times, TimeZone::utc());
-  if (schedule && schedule->kind() == cron::Schedule::Kind::After)
+  if (!schedule) return MissedRuns::kDefaultWindow;
+  if (schedule->kind() == cron::Schedule::Kind::After)
     return std::max(schedule->grace(), MissedRuns::kDefaultWindow);
-  const std::vector<Instant> runs = next_runs(times, TimeZone::utc(), kComparedFrom, kRunsCompared);
-  if (runs.empty()) return MissedRuns::kDefaultWindow;
-  Duration window = hours(runs.size() == 1 ? 1 : 24);
-  for (std::size_t i = 1; i < runs.size(); ++i)
-    window = std::min(window, (runs[i] - runs[i - 1]) / 2);
+  Instant run = schedule->next_after(kComparedFrom);
+  if (run.is_zero()) return MissedRuns::kDefaultWindow;
+  Duration window = hours(24);
+  for (int runs = 1; runs < kRunsCompared && window > MissedRuns::kDefaultWindow; ++runs) {
+    const Instant next = schedule->next_after(run);
+    if (next.is_zero() && runs == 1) return hours(1);
+    if (next.is_zero()) break;
+    window = std::min(window, (next - run) / 2);
+    run = next;
+  }
   return std::max<Duration>(std::chrono::floor<minutes>(window), MissedRuns::kDefaultWindow);
+}
+
+}  // namespace
+
+Duration default_missed_window(const Job& job) {
+  constexpr std::size_t kKnownWindowsLimit = 256;
+  constexpr std::size_t kKnownScheduleBytes = 128;
+  if (job.has_former_defaults || job.is_child() || job.schedule == "@manually")
+    return MissedRuns::kDefaultWindow;
+  if (job.schedule.starts_with("@at ")) return hours(1);
+  // A `~` stands for a number that depends on the job's name.
+  if (!job.schedules.empty() || job.schedule.contains('~') ||
+      job.schedule.size() > kKnownScheduleBytes)
+    return compute_missed_window(job);
+  // The jobs of a cluster share few expressions, and the search would add a tenth to each save.
+  thread_local std::map<std::string, Duration> known;
+  if (const auto found = known.find(job.schedule); found != known.end()) return found->second;
+  if (known.size() == kKnownWindowsLimit) known.clear();
+  return known[job.schedule] = compute_missed_window(job);
 }
 
 Instant time_of_timer(const Job& job, const TimeZone& server_zone) {
