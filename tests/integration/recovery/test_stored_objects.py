@@ -138,9 +138,11 @@ class StoredObjects(ClusterTest):
 
     @cases.takes(12)
     def test_a_plan_is_refused_for_a_live_server_and_when_it_is_outdated(self):
-        cluster = self.cluster(servers=3).start()
+        cluster = self.cluster(servers=3)
         survivor, blocked, lost = cluster.servers
-        survivor.set_job("tick", schedule="@every 1s")
+        survivor.arguments.append("--tag=kind=survivor")  # The plan promises no run that a lost server could have had.
+        cluster.start()
+        survivor.set_job("tick", schedule="@every 1s", tags={"kind": "survivor"})
         survivor.wait_finished("tick")
         for node in (blocked, lost):
             node.kill()

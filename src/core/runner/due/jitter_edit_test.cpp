@@ -171,9 +171,9 @@ TEST_F(JitterEditTest, a_time_after_the_edit_has_the_usual_window) {
   pass_until(next() - 10);
   step_down();
   remove_jitter();
-  pass_until(undelayed + 3600 + 120);
+  pass_until(undelayed + 3600 + 1860);
   fail_over();
-  pass_until(undelayed + 3600 + 180);
+  pass_until(undelayed + 3600 + 1920);
   EXPECT_THAT(dispatched(), testing::IsEmpty());
 }
 
@@ -184,13 +184,13 @@ TEST_F(JitterEditTest, a_past_time_that_another_change_brings_has_the_usual_wind
   const std::int64_t due = next();
   job_.disabled = true;
   commit_plan(plan());
-  pass_until(due + 600);
+  pass_until(due + 1860);
   const auto job = state::find_job(bench_.store.reader(), "a").value();
   apply<store::ImportHistoryCommand>(state::Kind::ImportHistory,
                                      "name: 'a' enable_after <seconds: 1> schedule_revision: " +
                                          std::to_string(job->schedule_revision) +
                                          " next <seconds: " + std::to_string(kStart + due) + ">");
-  pass_until(due + 660);
+  pass_until(due + 1920);
   EXPECT_THAT(dispatched(), testing::IsEmpty());
   EXPECT_THAT(rows(), testing::ElementsAre(row_at(due, "")));
 }

@@ -64,6 +64,8 @@ class AfterRecovery : public ReportedPipelines {
   void fail_with_retry(Duration delay) {
     job_.set_retries(1);
     job_.mutable_retry_pauses()->set_delay_ns(delay.count());
+    job_.mutable_retry_pauses()->set_max_delay_ns(delay.count());
+    job_.mutable_retry_pauses()->set_factor_percent(100);
     bench_.set_job(job_);
     launch(10);
     end(End::Failure);

@@ -58,6 +58,7 @@ TEST_F(RosterKeeperTest, forgets_an_absent_node_after_a_while_unless_it_is_in_ra
   for (const char* name : {"agent", "voter"})
     peers_.apply(cluster::testing_support::failed(cluster::testing_support::member(name)));
   keeper_.on_peer_change();
+  EXPECT_EQ(pass(seconds(1)), 0);
   EXPECT_EQ(pass(RosterKeeper::kAbsenceLimit - minutes(1)), 0);
   EXPECT_EQ(pass(minutes(3)), 1);
   ASSERT_EQ(roster().size(), 1U);
