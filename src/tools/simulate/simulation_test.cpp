@@ -204,9 +204,8 @@ TEST_F(Simulation, an_outage_follows_the_missed_run_policy) {
   scenario.outages = {{scenario.from + minutes(90), scenario.from + minutes(150)},
                       {scenario.from + hours(1), scenario.from + hours(2)}};
   run();
-  EXPECT_EQ(ledger(0),
-            (Lines{"00:00 launched", "01:00 missed outside window", "02:00 late",
-                   "03:00 launched"}));
+  EXPECT_EQ(ledger(0), (Lines{"00:00 launched", "01:00 missed outside window", "02:00 late",
+                              "03:00 launched"}));
   EXPECT_EQ(ledger(1),
             (Lines{"00:00 launched", "01:00 missed superseded", "02:00 late", "03:00 launched"}));
   EXPECT_EQ(ledger(2), (Lines{"00:00 launched", "01:00 late", "02:00 late", "03:00 launched"}));

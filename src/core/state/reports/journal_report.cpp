@@ -77,6 +77,15 @@ Result<bool> is_recorded_under_other_name(const store::Reader& reader, const mod
   });
 }
 
+// The runs that a restore before the lost history has undone may have been repaired since, so they
+// must not come back. Returns the end of that restore, or zero.
+Result<Instant> find_end_of_undone_runs(const store::Reader& reader) {
+  DK_ASSIGN(const auto lost, find_lost_history(reader));
+  DK_ASSIGN(const auto restore, read_restore(reader));
+  const Instant end = model::get_time(restore.decided_until());
+  return lost && end <= lost->since && end < lost->recovered_at ? end : Instant();
+}
+
 // A little below what a node remembers (node::EndedRuns), since canceled attempts count there too.
 constexpr std::size_t kFullJournalRuns = 30'000;
 // Between the clocks of a node and of the lost leader.
@@ -165,7 +174,9 @@ Result<std::vector<store::ReportRunsCommand>> plan_journal_report(
     Instant now) {
   store::ReportRunsCommand all;
   bool is_complete = true;
+  DK_ASSIGN(const Instant undone_until, find_end_of_undone_runs(reader));
   for (const model::KnownRun& run : runs) {
+    if (Instant::from_unix_nanos(run.key.group) <= undone_until) continue;
     DK_ASSIGN(const auto job, reader.get(store::keys::name_of(run.key.uid)));
     const bool has_result = !run.finished_at.is_zero();
     if (!job || checksum64(*job) != run.job) continue;

@@ -179,6 +179,18 @@ TEST_F(AfterRecovery, a_retry_that_came_due_later_starts) {
   EXPECT_TRUE(is_running_job("a"));
 }
 
+TEST_F(AfterRecovery, a_journal_brings_back_no_run_that_an_earlier_restore_has_undone) {
+  store::RestoreState restore;
+  model::set_time(restore.mutable_decided_until(), at(kStart + 5));
+  bench_.store.batch().put(store::keys::kRestore, restore.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  launch(10);
+  recover();
+  const auto pages = plan_journal_report(reader(), "n1", {success_at(3), success_at(12)}, later_);
+  ASSERT_EQ(pages.value().at(0).runs_size(), 1);
+  EXPECT_EQ(pages->at(0).runs(0).group(), group_at(12));
+}
+
 TEST_F(AfterRecovery, a_run_that_waited_for_a_slot_does_not_start) {
   job_.set_placement("sticky");
   bench_.set_job(job_);
