@@ -5,7 +5,6 @@
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/txn.h"
-#include "core/state/views.h"
 #include "world.h"
 
 namespace dkron::checker {
@@ -73,7 +72,7 @@ void backfill(World& world, bool includes_steps) {
   world.require(parts);
   for (const std::string& part : parts) {
     world.repeatable_until[part] = world.cluster.now().unix_nanos();
-    if (is_busy(world)) ++world.spare_runs[part];
+    if (is_busy(world)) world.spare_runs[part] = 10;  // Both pipeline runs can be repaired.
   }
 }
 
@@ -85,7 +84,11 @@ void replay(World& world, const store::Execution& failed) {
   command.set_refuses_duplicate(true);
   if (failed.has_inputs()) *command.mutable_inputs() = failed.inputs();
   if (failed.has_scheduled_at()) *command.mutable_scheduled_at() = failed.scheduled_at();
-  if (world.cluster.start(Kind::ManualRun, failed.job_name(), command)) world.has_consent = true;
+  if (!world.cluster.start(Kind::ManualRun, failed.job_name(), command)) return;
+  world.has_consent = true;
+  // These replays only warn: that of a job without steps, and one that continues no pipeline run.
+  if (world.scenario().jobs.size() == 1 || world.scenario().job(failed.job_name()).has("on_parent"))
+    ++world.spare_runs[failed.job_name()];
 }
 
 void start_other_run(World& world) {
@@ -171,8 +174,7 @@ void add_repairs(const World& world, std::vector<Action>* actions) {
   if (state::needs_consent(entries.front()))
     actions->push_back({"finish-with-consent", [](World& later) { finish(later, true); }});
   if (!is_busy(world)) actions->push_back({"dismiss", dismiss});
-  const auto cluster = must(state::read_cluster(world.cluster.reader()));
-  if (!is_busy(world) && state::requirement_of(Kind::MarkOwed).is_met_at(cluster.cluster_version()))
+  if (!is_busy(world) && world.cluster.has(Kind::MarkOwed))
     actions->push_back({"mark-all", mark_all});
   for (const JobShape& job : world.scenario().jobs) {
     if (job.name == kRoot || entries.front().pipeline_run() != 0)

@@ -6,7 +6,9 @@
 #include "core/state/history/rules.h"
 #include "core/state/subject.h"
 #include "core/state/txn.h"
+#include "core/state/views.h"
 #include "lib/base/assert.h"
+#include "reports.pb.h"
 #include "storage/store/generations.h"
 #include "storage/store/row_bytes.h"
 
@@ -32,6 +34,8 @@ store::SetJobCommand definition_of(const Scenario& scenario, const JobShape& job
   DK_ASSERT(is_parsed);
   definition.set_name(job.name);
   definition.set_concurrency("allow");
+  (*definition.mutable_tags()->mutable_entries())["job"] = job.name;
+  if (scenario.is_manual) (*definition.mutable_inputs())["ORDER"].set_default_value("none");
   for (const char parent : job.parents) definition.add_parents(std::string(1, parent));
   if (job.name != kRoot || scenario.is_manual) return command;
   definition.set_schedule("0 0 0 * * *");
@@ -51,6 +55,17 @@ Cluster::Cluster(const Scenario& scenario, state::ClusterVersion version)
     const raft::Outcome saved = apply(Kind::SetJob, definition_of(scenario, shape));
     DK_ASSERT(saved.code == ErrorCode::Ok);
   }
+  store::UpdateRosterCommand roster;
+  for (const JobShape& shape : scenario.jobs) {
+    for (const std::string& name : scenario.nodes_of(shape.name)) {
+      store::RosterNode& node = *roster.add_nodes();
+      node.set_name(name);
+      node.set_journal(kJournal);
+      node.add_tags()->set_name("job");
+      node.mutable_tags(0)->set_value(shape.name);
+    }
+  }
+  if (has(Kind::UpdateRoster)) apply(Kind::UpdateRoster, roster);
   now_ = kTime;
 }
 
@@ -64,6 +79,11 @@ Cluster::Cluster(const Cluster& other)
 
 state::FoundJob Cluster::job(const std::string& name) const {
   return must(state::find_job_rows(reader(), name)).value();
+}
+
+bool Cluster::has(Kind kind) const {
+  return state::requirement_of(kind).is_met_at(
+      must(state::read_cluster(reader())).cluster_version());
 }
 
 std::vector<state::OwedEntry> Cluster::owed() const {
@@ -170,6 +190,7 @@ void Cluster::restore(const Cluster& snapshot) {
   model::set_time(finish.mutable_decided_until(), now_);
   const raft::Outcome finished = apply(Kind::FinishRestore, finish);
   DK_ASSERT(finished.code == ErrorCode::Ok);
+  apply(Kind::EraseRows, store::EraseRowsCommand());
   store_ = copy_of(reader());
 }
 

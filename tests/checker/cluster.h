@@ -23,6 +23,7 @@ namespace dkron::checker {
 // The one scheduled time, which is a midnight in UTC.
 inline const Instant kTime = Instant::from_unix(1'780'012'800);
 inline const std::string kRoot = "a";
+inline constexpr std::uint64_t kJournal = 1;  // Of every node.
 
 template <class Value>
 Value must(Result<Value> result) {
@@ -41,6 +42,7 @@ class Cluster {
 
   const Scenario& scenario() const { return *scenario_; }
   const store::Reader& reader() const { return store_->reader(); }
+  bool has(state::Kind kind) const;  // At its cluster version.
   Instant now() const { return now_; }
   state::FoundJob job(const std::string& name) const;
   std::uint64_t root_uid() const { return job(kRoot).state.uid(); }
@@ -62,7 +64,7 @@ class Cluster {
   bool start(state::Kind kind, const std::string& name, Command command) {
     command.set_group(now_.unix_nanos());
     for (const std::string& node : scenario_->nodes_of(name))
-      state::add_targets(&command, {{node, 1}});
+      state::add_targets(&command, {{node, kJournal}});
     return apply(kind, std::move(command)).code == ErrorCode::Ok;
   }
   // Proposes one thing that the state asks for. Returns false if nothing was accepted.

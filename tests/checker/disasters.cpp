@@ -71,6 +71,13 @@ void report_from_nodes(World& world, const std::string& job) {
     for (const auto& page :
          must(state::plan_journal_report(world.cluster.reader(), node, runs, world.cluster.now())))
       world.cluster.apply(state::Kind::ReportRuns, page);
+    const auto journal =
+        must(state::describe_reported_journal(world.cluster.reader(), {node, kJournal}, runs));
+    if (!journal) continue;
+    store::RecordJournalsCommand record;
+    *record.add_journals() = *journal;
+    record.set_has_results(true);
+    world.cluster.apply(state::Kind::RecordJournals, record);
   }
 }
 
@@ -85,11 +92,14 @@ void recall(World& world, const Attempt& attempt) {
     command.mutable_root()->set_uid(attempt.origin.root_uid);
     command.mutable_root()->set_group(attempt.origin.root_group);
   }
-  auto& reported = *command.add_attempts();
-  reported.set_node(attempt.node);
-  reported.set_journal(1);
-  reported.set_attempt(1);
-  reported.set_target_number(attempt.origin.target_number);
+  for (const Attempt& part : world.attempts) {
+    if (part.group != attempt.group) continue;
+    auto& reported = *command.add_attempts();
+    reported.set_node(part.node);
+    reported.set_journal(kJournal);
+    reported.set_attempt(1);
+    reported.set_target_number(part.origin.target_number);
+  }
   world.cluster.apply(state::Kind::RecallRun, command);
 }
 
@@ -131,6 +141,7 @@ void lose_nodes(World& world) {
     if (is_open(world, attempt)) world.declare_lost(index);
   }
   world.cluster.stop_clock(false);
+  world.cluster.apply(state::Kind::RaiseFence, store::RaiseFenceCommand());  // A second passes.
 }
 
 void strike(World& world, Disaster disaster, std::size_t lag) {
@@ -163,7 +174,8 @@ void strike(World& world, Disaster disaster, std::size_t lag) {
 void report(World& world, const std::string& reporter) {
   const bool was_settled =
       world.cluster.owed().empty() && world.cluster.rows<store::OpenGroup>("g/").empty();
-  const bool knew_work = !world.cluster.rows<store::Execution>("x/").empty();
+  const bool knew_work = std::ranges::any_of(world.cluster.rows<store::Execution>("x/"),
+                                             &store::Execution::has_inputs);
   world.pending_reports.erase(reporter);
   reporter == kServers ? report_from_servers(world) : report_from_nodes(world, reporter);
   world.settle();

@@ -70,7 +70,7 @@ void follow_advice(World& world, bool shows) {
         must(state::plan_finish(reader, root, running, entries.front(), world.cluster.now()));
     if (plan.action != state::FinishPlan::Action::Blocked) {
       finish(world, state::needs_consent(entries.front()));
-    } else if (!mark(world, plan.step.empty() ? kRoot : plan.step)) {
+    } else if (!mark(world, entries.front().step().empty() ? kRoot : entries.front().step())) {
       return world.fault("stuck", plan.cause);
     }
     world.settle();

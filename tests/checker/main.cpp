@@ -8,6 +8,7 @@
 #include <unordered_map>
 
 #include "judge.h"
+#include "lib/base/assert.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/numbers.h"
 
@@ -69,7 +70,8 @@ class Search {
   void visit(const World& world, int depth, const std::string& path) {
     std::string history = std::to_string(world.fingerprint);
     for (const auto& earlier : world.earlier) history += "," + std::to_string(earlier->fingerprint);
-    note(world.faults, depth, path);
+    const std::string when = world.lost ? " after a disaster" : "";
+    note(world.faults, when, depth, path);
     // What follows from a fault is not another one.
     if (!world.faults.empty()) return;
     const auto [seen, is_new] = depths_.try_emplace(checksum64(history), depth);
@@ -77,7 +79,7 @@ class Search {
     seen->second = depth;
     const auto [judged, is_unjudged] = verdicts_.try_emplace(world.fingerprint);
     if (is_unjudged) judged->second = judge(world, false);
-    note(judged->second, depth, path);
+    note(judged->second, when, depth, path);
     if (depth == depth_ || !judged->second.empty()) return;
     for (const Action& action : list_actions(world)) {
       World next = world;
@@ -92,9 +94,10 @@ class Search {
  private:
   using Faults = std::map<std::string, std::string>;
 
-  void note(const Faults& faults, int depth, const std::string& path) {
+  void note(const Faults& faults, const std::string& when, int depth, const std::string& path) {
     for (const auto& [kind, text] : faults) {
-      Example& example = examples_.try_emplace(kind, Example{depth, path, text}).first->second;
+      Example& example =
+          examples_.try_emplace(kind + when, Example{depth, path, text}).first->second;
       if (depth < example.depth) example = {depth, path, text};
     }
   }
@@ -105,27 +108,56 @@ class Search {
   std::map<std::string, Example> examples_;  // The shortest of each kind.
 };
 
-bool check(const Scenario& scenario, const Options& options) {
+bool applies_to(const KnownFault& fault, const Scenario& scenario) {
+  return fault.scenario.empty() || (" " + fault.scenario + " ").contains(" " + scenario.name + " ");
+}
+
+// Adds the kinds of the faults that it finds to `kinds`.
+bool check(const Scenario& scenario, const Options& options, std::set<std::string>* kinds) {
   Search search(options.depth);
   search.visit(begin(scenario, options.version), 0, "");
   std::printf("%s: %zu states\n", scenario.name.c_str(), search.states());
   auto known = known_faults(options.version);
-  std::erase_if(known, [&](const KnownFault& fault) { return fault.scenario != scenario.name; });
+  std::erase_if(known, [&](const KnownFault& fault) { return !applies_to(fault, scenario); });
   bool is_as_expected = true;
   for (const auto& [kind, example] : search.examples()) {
+    kinds->insert(kind);
     const bool is_known = options.version < state::kMaxClusterVersion ||
-                          std::ranges::contains(known, kind, &KnownFault::kind);
+                          std::ranges::any_of(
+                              known,
+                              [&](const KnownFault& fault) {
+                                return fault.kind == kind &&
+                                       (!fault.scenario.empty() || fault.depth <= example.depth);
+                              });
     is_as_expected &= is_known;
     std::printf("  %s %s: %s\n    --scenario=%s --show='%s'\n", is_known ? "known" : "FAULT",
                 kind.c_str(), example.text.c_str(), scenario.name.c_str(), example.actions.c_str());
   }
   for (const KnownFault& fault : known) {
-    if (fault.depth > options.depth || search.examples().contains(fault.kind)) continue;
+    if (fault.scenario.empty() || fault.depth > options.depth ||
+        search.examples().contains(fault.kind))
+      continue;
     std::printf("  MISSING %s: if it is fixed, remove it from scenarios.cpp\n", fault.kind.c_str());
     is_as_expected = false;
   }
   std::fflush(stdout);
   return is_as_expected;
+}
+
+bool check_all(const Options& options) {
+  bool has_passed = true;
+  std::set<std::string> kinds;
+  for (const Scenario& scenario : scenarios()) {
+    if (options.scenario.empty() || options.scenario == scenario.name)
+      has_passed &= check(scenario, options, &kinds);
+  }
+  for (const KnownFault& fault : known_faults(options.version)) {
+    if (!options.scenario.empty() || fault.depth > options.depth || kinds.contains(fault.kind))
+      continue;
+    std::printf("MISSING %s in all scenarios\n", fault.kind.c_str());
+    has_passed = false;
+  }
+  return has_passed;
 }
 
 bool show(const Scenario& scenario, const Options& options) {
@@ -162,6 +194,7 @@ std::optional<Options> read_options(std::span<char*> arguments) {
       return std::nullopt;
     }
   }
+  if (options.shown && options.scenario.empty()) return std::nullopt;
   return options;
 }
 
@@ -175,10 +208,7 @@ int main(int count, char** arguments) {
     std::puts("usage: dkron_checker [--depth=N] [--version=N] [--scenario=NAME [--show=ACTIONS]]");
     return 2;
   }
-  bool has_passed = true;
-  for (const Scenario& scenario : scenarios()) {
-    if (options->scenario.empty() || options->scenario == scenario.name)
-      has_passed &= options->shown ? show(scenario, *options) : check(scenario, *options);
-  }
-  return has_passed ? 0 : 1;
+  if (!options->shown) return check_all(*options) ? 0 : 1;
+  const auto scenario = std::ranges::find(scenarios(), options->scenario, &Scenario::name);
+  return show(*scenario, *options) ? 0 : 1;
 }

@@ -40,7 +40,7 @@ const std::vector<Scenario>& scenarios();
 
 struct KnownFault {
   std::string scenario;
-  std::string kind;  // See judge.h.
+  std::string kind;  // See judge.h. It may end with " after a disaster".
   int depth = 0;     // At which the search finds it.
 };
 // The current version must have exactly these faults, and an earlier one at least these.

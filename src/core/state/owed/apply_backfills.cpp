@@ -78,6 +78,7 @@ Result<void> owe_backfill_times(Txn& txn, const store::Backfill& backfill,
     entry.set_cause(OwedEntry::MISSED);
     entry.set_reason(LedgerRow::RESTORED);
     entry.set_is_lost(true);
+    if (version >= kSafeDefaultsVersion) *entry.mutable_changed_at() = backfill.started_at();
     entry.set_is_separate(true);
     entry.set_is_root_only(!request.include_dependents());
     entry.set_from_step(request.from_step());

@@ -8,6 +8,7 @@
 #include "core/state/needs/rules.h"
 #include "core/state/owed/journal_evidence.h"
 #include "core/state/owed/rules.h"
+#include "core/state/owed/time_facts.h"
 #include "core/state/owed/undone.h"
 #include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/reasons.h"
@@ -94,6 +95,9 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
     DK_TRY(list_open_pipeline(list, run.scheduled_at()));
   const std::int64_t time = index_time(model::get_time(run.scheduled_at()));
   DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), time));
+  DK_ASSIGN(const bool is_outdated,
+            listed ? is_later_repeat(list.reader(), *listed, run.group()) : false);
+  if (is_outdated) return {};
   const OwedEnd end = run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded;
   if (list.job().state.dependent_jobs().empty() || (listed && listed->is_root_only()))
     return close_owed_time(list, time, end);
@@ -228,6 +232,8 @@ Result<std::optional<OwedEntry>> find_undone_repeat(const Pipeline& pipeline,
 Result<void> close_time_of_pipeline(OwedList& list, const store::PipelineRun& run,
                                     const OwedEntry& listed, std::optional<OwedEntry> repeat) {
   if (repeat && is_root_repeat(listed)) return {};
+  DK_ASSIGN(const bool is_outdated, is_later_repeat(list.reader(), listed, run.root().group()));
+  if (is_outdated && !listed.is_root_only()) return {};
   DK_TRY(close_owed_time(list, index_time(model::get_time(run.scheduled_at())),
                          run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded));
   if (!repeat) return {};
@@ -307,7 +313,9 @@ Result<void> note_opening_run(Txn& txn, const store::JobDefinition&, store::JobS
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kOwedVersion) return {};
   DK_ASSIGN(const auto open, find_pipeline_awaiting_root(txn.batch(), *state, run->scheduled_at()));
-  if (!may_owe(*state) && !open) return {};
+  // The entry for the time of a recalled run may be yet to come.
+  const bool is_recalled = run->is_recalled() && version >= kSafeDefaultsVersion;
+  if (!may_owe(*state) && !open && !is_recalled) return {};
   run->mutable_step()->set_is_detached(true);
   run->mutable_step()->set_has_children(true);
   *run->mutable_step()->mutable_scheduled_at() = run->scheduled_at();

@@ -6,6 +6,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/owed/journal_evidence.h"
 #include "core/state/owed/rules.h"
+#include "core/state/owed/time_facts.h"
 #include "core/state/owed/undone.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/ledger_notes.h"
@@ -29,6 +30,9 @@ Result<void> record_reported_launch(OwedList& list, Instant time) {
             list.txn().read<store::ReportedTime>(reported_time_key(list.uid(), time)));
   DK_ASSIGN(const auto listed, find_owed_around(list.reader(), list.uid(), at));
   if (listed && (listed->pipeline_run() != 0 || listed->has_root_success())) return {};
+  DK_ASSIGN(const bool is_outdated,
+            listed ? is_later_repeat(list.reader(), *listed, reported.group()) : false);
+  if (is_outdated) return {};
   // A launch says nothing about the steps.
   const bool has_steps = !job.dependent_jobs().empty() && !(listed && listed->is_root_only());
   if (reported.result() == "success" && !has_steps)
@@ -183,6 +187,8 @@ Result<void> clear_unreported(OwedList& list) {
     if (!is_uncertain(entry) || entry.kind() == OwedEntry::UNLISTED ||
         entry.kind() == OwedEntry::MERGED)
       continue;
+    // Reports do not show whether the repair of a manual run was in progress.
+    if (entry.kind() == OwedEntry::MANUAL && entry.pipeline_run() == 0) continue;
     if (entry.pipeline_run() != 0) {
       if (entry.pipeline_run() >= from) DK_TRY(clear_pipeline_entry(list, entry));
     } else if (!entry.is_lost() ||

@@ -12,6 +12,7 @@
 #include "core/state/runs/run_outcome.h"
 #include "core/state/runs/scheduled_time.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "lib/base/assert.h"
 
 namespace dkron::state {
@@ -72,6 +73,16 @@ std::int64_t find_decision(const store::OwedClosures& closures, std::int64_t tim
       latest = std::max(latest, index_time(model::get_time(closure.at())));
   }
   return latest;
+}
+
+Result<bool> is_later_repeat(const store::Reader& reader, const OwedEntry& entry,
+                             std::int64_t run) {
+  const std::int64_t since = entry.pipeline_run() != 0 ? entry.pipeline_run()
+                             : entry.run() != 0 ? entry.run()
+                                                : index_time(model::get_time(entry.changed_at()));
+  if (!entry.is_separate() || since <= run) return false;
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  return cluster_version_of(cluster) >= kSafeDefaultsVersion;
 }
 
 Result<TimeFacts> read_time_facts(const store::Reader& reader, const store::JobState& job,

@@ -27,6 +27,9 @@ constexpr bool is_settled(const TimeFacts& facts) {
 // For an entry of one time, which has a run or a pipeline run.
 Result<TimeFacts> read_time_facts(const store::Reader& reader, const store::JobState& job,
                                   const OwedEntry& entry);
+// Whether the entry is for a repeat that was requested after that run was launched, so that the
+// run's success does not close it. It is false before cluster version 12.
+Result<bool> is_later_repeat(const store::Reader& reader, const OwedEntry& entry, std::int64_t run);
 // When a user has last marked or dismissed the time, or 0.
 std::int64_t find_decision(const store::OwedClosures& closures, std::int64_t time);
 

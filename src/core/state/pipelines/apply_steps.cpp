@@ -84,6 +84,13 @@ Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant no
   ended.set_uid(step.uid());
   ended.set_group(end.group());
   DK_TRY(pipeline->put(id, std::move(step)));
+  // The old servers of a recovery have repaired a step above it since, so it has to run again.
+  if (pipeline->graph().is_finally(id) && pipeline->phase(id) == StepPhase::Succeeded &&
+      pipeline->run().resumes() > 0) {
+    DK_ASSIGN(const auto cleanup, pipeline->step(id));
+    DK_ASSIGN(const bool is_outdated, has_later_run_above(*pipeline, id, cleanup.group()));
+    if (is_outdated) pipeline->reset(id, StepPhase::Waiting);
+  }
   return save_and_advance(txn, pipeline, now, id, ended);
 }
 

@@ -1,6 +1,7 @@
 // A backfill that only the old servers of a recovery knew leaves its remaining times owed.
 #include <algorithm>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "core/state/backfill/backfill_rows.h"
@@ -31,6 +32,16 @@ Result<void> erase_handled_times(const store::Reader& reader, const store::Backf
   const std::int64_t began_at = index_time(model::get_time(backfill.started_at()));
   DK_ASSIGN(auto reported, list_reported_times(reader, backfill.uid()));
   DK_ASSIGN(auto backfilled, list_backfilled_runs(reader, backfill.uid()));
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (backfill.request().include_dependents() &&
+      cluster_version_of(cluster) >= kSafeDefaultsVersion) {
+    // A run of the root says nothing about the steps.
+    for (const Instant time : std::exchange(*times, {})) {
+      DK_ASSIGN(const auto pipeline, find_pipeline_at(reader, backfill.uid(), time));
+      if (!pipeline || pipeline->root().group() < began_at) times->push_back(time);
+    }
+    return {};
+  }
   std::erase_if(*times, [&](Instant time) {
     const store::ReportedTime& run = reported[time];
     const bool has_ended =

@@ -100,6 +100,12 @@ Result<bool> deliver_reported(Txn& txn, const store::ReportRunsCommand& report,
 Result<std::optional<store::Root>> find_reported_root(Txn& txn, const store::ReportedRun& run,
                                                       bool is_fenced_server) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kSafeDefaultsVersion && !run.has_root() && run.lacks_values()) {
+    // The lost execution of a manual run or a backfill names the pipeline run that it began.
+    DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), run.uid(), run.group()));
+    if (!attempts.empty() && attempts.front().root_uid() != 0)
+      return std::optional(root_of(attempts.front()));
+  }
   if (version < kReportedStepsVersion || !run.has_root()) return std::nullopt;
   DK_ASSIGN(const auto root, txn.find<store::JobState>(store::keys::state(run.root().uid())));
   if (!root || (!is_fenced_server && root->dependent_jobs().empty())) return std::nullopt;
@@ -112,7 +118,15 @@ Result<bool> complete_reported(Txn& txn, const store::ReportedRun& run) {
   for (const AttemptReport& attempt : run.attempts()) {
     DK_ASSIGN(auto row, find_without_step(txn.batch(), run.uid(), attempt.row()));
     if (!row) continue;
-    *row->mutable_step() = attempt.row().step();
+    const store::Execution& full = attempt.row();
+    if (full.has_step()) *row->mutable_step() = full.step();
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kSafeDefaultsVersion) {
+      row->set_root_uid(full.root_uid());
+      row->set_manual_work(full.manual_work());
+      row->set_repeats(full.repeats());
+      if (full.has_inputs()) *row->mutable_inputs() = full.inputs();
+    }
     txn.put(store::keys::execution(run.uid(), run.group(), row->node(), row->attempt()), *row);
     is_completed = true;
   }
@@ -198,8 +212,17 @@ Result<void> record_reported_run(Txn& txn, const store::ReportRunsCommand& repor
   if (root && (!open || (open->lacks_root() && !still_open))) {
     DK_ASSIGN(const bool is_completed, complete_reported(txn, run));
     ReportedStep step{*root, run.uid(), run.group(), run.values(), model::get_time(report.now())};
-    if (run.lacks_values()) step.values.reset();
-    if (is_corrected || is_imported || is_completed) DK_TRY(record_reported_step(txn, step));
+    DK_ASSIGN(const bool are_values_known, has_values(txn.batch(), run));
+    DK_ASSIGN(const bool are_values_new, brings_values(txn.batch(), run));
+    if (!are_values_known) step.values.reset();
+    if (is_corrected || is_imported || is_completed || are_values_new)
+      DK_TRY(record_reported_step(txn, step));
+  } else if (!root && !open && !run.attempts().empty() &&
+             run.attempts(0).row().manual_work() != 0) {
+    DK_ASSIGN(const bool is_completed, complete_reported(txn, run));
+    DK_ASSIGN(const auto job, txn.read<store::JobState>(store::keys::state(run.uid())));
+    if (is_completed)
+      DK_TRY(note_reported_run(txn, job, reported_result(run, run.attempts(0), report.now())));
   }
   return summary ? index_reported(txn, root, std::move(*summary)) : Result<void>();
 }

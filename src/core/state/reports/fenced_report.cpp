@@ -166,6 +166,10 @@ Result<void> FencedReport::read_backfill() {
     if (position >= backfill->launched() || (run != runs.end() && run->second.result().empty()))
       unfinished.push_back(times[position]);
   }
+  // The list of times is erased when the last one is launched.
+  for (const auto& [time, run] : runs) {
+    if (times.empty() && run.result().empty() && !run.finishes_owed()) unfinished.push_back(time);
+  }
   store::ReportedBackfill& reported = backfill_.emplace();
   reported.set_job(job_.name());
   *reported.mutable_times() = encode_times(unfinished);

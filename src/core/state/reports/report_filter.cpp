@@ -60,7 +60,7 @@ class ReportFilter {
       DK_ASSIGN(const auto partial, find_without_step(reader_, job.uid(), attempt.row()));
       if (record != AttemptRecord::Final || partial) return true;
     }
-    return false;
+    return brings_values(reader_, run);
   }
 
   // A node remembers runs whose ledger rows have been trimmed.
@@ -133,12 +133,33 @@ Result<AttemptRecord> find_attempt_record(const store::Reader& reader, const sto
 Result<std::optional<store::Execution>> find_without_step(const store::Reader& reader,
                                                           std::uint64_t uid,
                                                           const store::Execution& reported) {
-  if (!reported.has_step()) return std::nullopt;
+  if (!reported.has_step() && reported.manual_work() == 0) return std::nullopt;
   DK_ASSIGN(auto row, find_message<store::Execution>(
                           reader, store::keys::execution(uid, reported.group(), reported.node(),
                                                          reported.attempt())));
-  if (row && (row->has_step() || row->root_uid() == 0)) row.reset();
+  if (!row || row->has_step() || row->manual_work() != 0) return std::nullopt;
+  // A journal does not show that a manual run or a backfill has begun a pipeline run.
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (row->root_uid() == 0 && cluster_version_of(cluster) < kSafeDefaultsVersion) row.reset();
   return row;
+}
+
+Result<bool> has_values(const store::Reader& reader, const store::ReportedRun& run) {
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  const auto is_lost = [](const auto& one) { return one.row().lost() && !one.row().has_retry(); };
+  return !run.lacks_values() && (cluster_version_of(cluster) < kSafeDefaultsVersion ||
+                                 std::ranges::none_of(run.attempts(), is_lost));
+}
+
+Result<bool> brings_values(const store::Reader& reader, const store::ReportedRun& run) {
+  if (!run.has_ended() || run.values().empty()) return false;
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  DK_ASSIGN(const auto step,
+            read_message<store::PipelineStep>(reader, step_key(run.root(), run.job())));
+  if (cluster_version_of(cluster) < kSafeDefaultsVersion || step.group() != run.group() ||
+      step.reason() != store::LedgerRow::FAILOVER)
+    return false;
+  return has_values(reader, run);
 }
 
 Result<void> remove_known(const store::Reader& reader, Instant now,

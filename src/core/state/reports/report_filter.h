@@ -29,10 +29,15 @@ Result<AttemptRecord> find_attempt_record(const store::Reader& reader, const sto
                                           const store::Execution& reported);
 
 // The stored execution of the attempt, if a journal gave it, and so it lacks what `reported` has
-// about its step.
+// about its step and its inputs.
 Result<std::optional<store::Execution>> find_without_step(const store::Reader& reader,
                                                           std::uint64_t uid,
                                                           const store::Execution& reported);
+
+// Whether the reporter knows all values of the run. It does not if it has lost an attempt.
+Result<bool> has_values(const store::Reader& reader, const store::ReportedRun& run);
+// Whether it has those of a step whose success the state knows only from a journal.
+Result<bool> brings_values(const store::Reader& reader, const store::ReportedRun& run);
 
 // Also removes the runs of other jobs: the uid of a job that a recovery lost may have been reused.
 Result<void> remove_known(const store::Reader& reader, Instant now,
