@@ -106,7 +106,9 @@ class Conventions(unittest.TestCase):
         return [*page.words, *values, *flags]
 
     def time_line(self, page, flag, value):
-        """A restore takes a time only with the location of a backup."""
+        """A restore takes a time only with the location of a backup, and a mark takes a range in place of its time."""
+        if page.name == "owed mark":
+            return [*page.words, "--reason=test", "--dry-run", f"{flag}={value}"]
         if page.name == "snapshot restore":
             return [*page.words, self.backups, "--dry-run", f"{flag}={value}"]
         if page.name == "init":

@@ -110,7 +110,7 @@ class Deadlines(ServerTest):
         self.assertEqual(self.node.get("/v1/jobs/b")["finish_by"], "16:30")
         file.write_text(text % "@daily")
         result = run_dkron("simulate", "-f", file, "--from=2027-01-01T00:00:00Z", "--to=+9d", "--format=json",
-                           "--outage=2027-01-02T23:00:00Z/60h", "--fail-on=deadline")
+                           "--outage=2027-01-02T23:00:00Z/66h", "--fail-on=deadline")
         self.assertEqual((result.returncode, json.loads(result.stdout)["jobs"][1]["missed_deadlines"]["count"]), (1, 3))
 
 

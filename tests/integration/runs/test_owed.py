@@ -343,7 +343,7 @@ class Owed(OwedTest):
             self.assertIn(f"would finish {group['times']} time", self.dkron(*group["commands"][0], "--dry-run"))
 
     def test_a_wait_explains_its_silence_and_fails_if_the_work_is_dismissed(self):
-        self.add("load", schedule=soon(2), tags={"kind": "absent:1"}, must_succeed="each")
+        self.add("load", schedule=soon(2), tags={"kind": "absent:1"}, must_succeed="each", on_no_node="fail")
         self.wait_owed(1)
         command = [BINARY, "owed", "finish", "load", "--wait", "--api-addr", self.node.address]
         with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,

@@ -248,7 +248,7 @@ class Repairs(OwedTest):
         self.assertIn("The undone step is pdf", self.dkron("owed", "mark", "export", day(0), "--reason=x", status=1))
 
     def test_a_pipeline_without_a_node_is_advised_to_get_one(self):
-        self.add_pipeline(schedule=soon(2), tags={"kind": "absent"})
+        self.add_pipeline(schedule=soon(2), tags={"kind": "absent"}, on_no_node="fail")
         self.wait_owed(1)
         self.assertIn("Start a node", self.attention()["owed"]["groups"][0]["next_step"])
 

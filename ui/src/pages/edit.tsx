@@ -178,12 +178,7 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
         <JsonEditor text={text} onChange={put} />
       ) : (
         <WasRefused value={problem !== ''}>
-          <Sections
-            key={round}
-            draft={parsed.draft}
-            isNew={isNew}
-            onChange={(next) => put(toText(next))}
-          />
+          <Sections key={round} draft={parsed.draft} isNew={isNew} onChange={(next) => put(toText(next))} />
         </WasRefused>
       )}
       {edited && <NobodyWarning draft={edited} />}

@@ -115,8 +115,8 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
               <Moment at={usesBackup ? backup.until : (takeover?.synced_at ?? chosen.news_at)} />.
             </>
           )}{' '}
-          Changes that did not reach a survivor{usesBackup && ' or the backup'} are lost: the requests, such as
-          edits, manual runs and marks, from then until{' '}
+          Changes that did not reach a survivor{usesBackup && ' or the backup'} are lost: the requests, such
+          as edits, manual runs and marks, from then until{' '}
           {plan.stopped_at ? <Moment at={plan.stopped_at} /> : 'the lost servers stopped'}.
         </Fact>
         {plan.valid_until && (
