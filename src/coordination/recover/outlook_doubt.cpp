@@ -45,7 +45,7 @@ Result<void> read_next_steps(const store::Reader& rows, Outlook* outlook) {
 Result<void> read_hosts(const store::Reader& rows, const std::vector<raft::Server>& servers,
                         Outlook* outlook) {
   DK_ASSIGN(const auto cluster, state::read_cluster(rows));
-  outlook->derives_doubt = state::cluster_version_of(cluster) >= state::kLostHistoryVersion;
+  outlook->derives_doubt = state::cluster_version_of(cluster) >= state::kSafeDefaultsVersion;
   if (!outlook->derives_doubt) return {};
   DK_TRY(read_next_steps(rows, outlook));
   std::vector<store::RosterNode> nodes;

@@ -5,6 +5,7 @@
 // who has reported. It handles one node at a time. Main loop's thread.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <set>

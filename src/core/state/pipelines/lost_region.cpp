@@ -30,7 +30,7 @@ struct Interruption {
   std::optional<LostHistory> lost{};  // Without it, every step that is not claimed is in doubt.
 };
 
-// Before kLostHistoryVersion, only a takeover counts, until its old servers have reported.
+// Before kSafeDefaultsVersion, only a takeover counts, until its old servers have reported.
 Result<std::optional<Interruption>> find_unreported_takeover(const Pipeline& pipeline,
                                                              const store::SchedulerState& scheduler,
                                                              Instant now) {

@@ -14,7 +14,7 @@ namespace dkron::state {
 namespace {
 
 // The row counts lost attempts only as long as the run may never have started.
-Result<bool> has_lost_attempt(const store::Reader& reader, std::uint64_t uid,
+Result<bool> was_attempt_lost(const store::Reader& reader, std::uint64_t uid,
                               const store::BackfilledRun& run) {
   if (run.no_start().lost_attempts() > 0) return true;
   DK_ASSIGN(const auto cluster, read_cluster(reader));
@@ -36,7 +36,7 @@ Result<RootBackfill> find_root_backfill(const Pipeline& pipeline) {
   DK_ASSIGN(const auto backfilled, read_message<store::BackfilledRun>(pipeline.reader(), key));
   if (backfilled.group() <= std::max(root.group(), run.root().group())) return RootBackfill::None;
   if (backfilled.result().empty() || backfilled.result() == "success") return RootBackfill::Started;
-  DK_ASSIGN(const bool is_lost, has_lost_attempt(pipeline.reader(), uid, backfilled));
+  DK_ASSIGN(const bool is_lost, was_attempt_lost(pipeline.reader(), uid, backfilled));
   return is_lost ? RootBackfill::Lost : RootBackfill::None;
 }
 

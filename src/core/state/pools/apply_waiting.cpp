@@ -73,7 +73,7 @@ struct EndingWait {
   Result<Outcome> skip(const Verdict& verdict) {
     const LedgerRow::Reason reason = verdict.reason;
     DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-    const bool is_doubtful = reason == LedgerRow::FAILOVER && version >= kLostHistoryVersion;
+    const bool is_doubtful = reason == LedgerRow::FAILOVER && version >= kSafeDefaultsVersion;
     const bool skips_step = (reason == LedgerRow::HELD && version >= kHeldStepsVersion) ||
                             (is_doubtful && is_unstarted(run));
     if (skips_step && is_backfill_step(run) &&

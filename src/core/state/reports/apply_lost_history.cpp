@@ -88,7 +88,7 @@ Result<void> record_lost_history(Txn& txn, const store::Recovery& recovery, Inst
                                  Instant earlier_until) {
   // The cluster version may be raised while work from before the recovery is still waiting.
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kLostHistoryVersion && !recovery.has_stopped_at()) return {};
+  if (version < kSafeDefaultsVersion && !recovery.has_stopped_at()) return {};
   DK_ASSIGN(const auto nodes, list_nodes_to_report(txn, recovery));
   DK_ASSIGN(auto scheduler, read_scheduler(txn.batch()));
   // Without any known node, nothing could be derived, and the rules of a takeover still apply.

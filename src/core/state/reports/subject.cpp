@@ -57,11 +57,11 @@ Subject reports_subject() {
       command_row<apply_settle_times>(
           Kind::SettleTimes, "SettleTimes", kRunReportsVersion, Origin::Cluster,
           [](auto&, auto&) { return "times that may have run recorded as decided"; }),
-      command_row<apply_update_roster>(Kind::UpdateRoster, "UpdateRoster", kLostHistoryVersion,
+      command_row<apply_update_roster>(Kind::UpdateRoster, "UpdateRoster", kSafeDefaultsVersion,
                                        Origin::Cluster,
                                        [](auto&, auto&) { return "tags of nodes recorded"; }),
       command_row<apply_record_journals>(
-          Kind::RecordJournals, "RecordJournals", kLostHistoryVersion, Origin::Cluster,
+          Kind::RecordJournals, "RecordJournals", kSafeDefaultsVersion, Origin::Cluster,
           [](auto&, auto&) { return "journals of nodes recorded as reported"; }),
   };
   subject.rows = {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string_view>
 
 #include "core/state/runs/execution_id.h"
 #include "core/state/typed_rows.h"

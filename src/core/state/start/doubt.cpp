@@ -45,7 +45,7 @@ Result<std::optional<LostHistory>> find_lost_history(const store::Reader& reader
                                                      std::optional<Instant> now) {
   if (!scheduler.has_lost()) return std::nullopt;
   DK_ASSIGN(const auto cluster, read_cluster(reader));
-  if (cluster_version_of(cluster) < kLostHistoryVersion) return std::nullopt;
+  if (cluster_version_of(cluster) < kSafeDefaultsVersion) return std::nullopt;
   const store::LostHistory& row = scheduler.lost();
   Instant cut_off_until =
       now ? takeover_limit(scheduler, *now) : model::get_time(scheduler.takeover_at());

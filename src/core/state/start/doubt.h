@@ -25,7 +25,6 @@ class RosterNode;
 
 namespace dkron::state {
 
-inline constexpr ClusterVersion kLostHistoryVersion = 12;
 inline constexpr std::string_view kRosterRows = "m/roster/";
 inline constexpr std::string_view kUnreportedRows = "m/unreported/";
 
@@ -47,7 +46,7 @@ struct LostHistory {
   }
 };
 
-// Nullopt if there has been no recovery, and below kLostHistoryVersion. Without `now`, it leaves
+// Nullopt if there has been no recovery, and below kSafeDefaultsVersion. Without `now`, it leaves
 // out a pause that has not ended.
 Result<std::optional<LostHistory>> find_lost_history(const store::Reader& reader,
                                                      const store::SchedulerState& scheduler,

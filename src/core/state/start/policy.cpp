@@ -36,7 +36,7 @@ constexpr Cell kQueue10{Action::Queue, kStartRulesVersion};
 constexpr Cell kSkip10{Action::Skip, kStartRulesVersion};
 constexpr Cell kDeny10{Action::Refuse, kStartRulesVersion};
 constexpr Cell kSkip11{Action::Skip, kUnreportedStepsVersion};
-constexpr Cell kSkip12{Action::Skip, kLostHistoryVersion};
+constexpr Cell kSkip12{Action::Skip, kSafeDefaultsVersion};
 
 struct Obstacle {
   bool (*applies)(const StartFacts& facts, const StartRequest& run);

@@ -71,7 +71,7 @@ void RosterKeeper::rest(Duration pause) {
 }
 
 void RosterKeeper::review() {
-  if (services_.cluster_version() < state::kLostHistoryVersion) return rest(kReviewInterval);
+  if (services_.cluster_version() < state::kSafeDefaultsVersion) return rest(kReviewInterval);
   is_busy_ = true;
   if (!stored_) return load();
   const store::UpdateRosterCommand update = plan_update();

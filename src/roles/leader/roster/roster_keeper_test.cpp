@@ -12,7 +12,7 @@ namespace {
 class RosterKeeperTest : public testing::Test {
  protected:
   RosterKeeperTest() {
-    leader_.bench.raise_version(state::kLostHistoryVersion);
+    leader_.bench.raise_version(state::kSafeDefaultsVersion);
     for (const char* name : {"agent", "voter"})
       peers_.apply(cluster::testing_support::member(name, {{"kind", "worker"}}));
   }
@@ -31,13 +31,13 @@ class RosterKeeperTest : public testing::Test {
 
   runner::testing_support::Leader leader_;
   cluster::PeerTable peers_{leader_.clock, "global"};
-  state::ClusterVersion version_ = state::kLostHistoryVersion;
+  state::ClusterVersion version_ = state::kSafeDefaultsVersion;
   RosterKeeper keeper_{{leader_.services(), peers_, [this] { return version_; },
                         [](const std::string& node) { return node == "voter"; }}};
 };
 
 TEST_F(RosterKeeperTest, records_each_node_once_and_only_from_its_cluster_version) {
-  version_ = state::kLostHistoryVersion - 1;
+  version_ = state::kSafeDefaultsVersion - 1;
   keeper_.start();
   EXPECT_EQ(pass(seconds(1)), 0);
   ++version_;
