@@ -154,7 +154,20 @@ TEST_F(OwedEntries, a_partial_success_is_repeated_only_with_consent) {
   launch(1, {"n1", "n2"});
   end(End::Success);
   end(End::Failure, "n2");
+  // As version 11 has listed it, which did not keep the nodes that are done.
+  OwedEntry entry = entries().at(0);
+  entry.clear_done_nodes();
+  bench_.store.batch().put(owed_key(uid(), entry), entry.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
   expect_need_for_consent();
+}
+
+TEST_F(OwedEntries, the_other_nodes_of_a_partial_success_need_no_consent) {
+  launch(1, {"n1", "n2"});
+  end(End::Success);
+  end(End::Failure, "n2");
+  EXPECT_EQ(entries().at(0).done_nodes_size(), 1);
+  EXPECT_EQ(change(store::ChangeOwedCommand::FINISH), 1U);
 }
 
 TEST_F(OwedEntries, may_have_run_after_a_restore) {
