@@ -64,12 +64,41 @@ const std::vector<Scenario>& scenarios() {
 }
 
 std::vector<KnownFault> known_faults(state::ClusterVersion version) {
-  if (version == state::kMaxClusterVersion) return {};
+  if (version < state::kMaxClusterVersion) {
+    return {
+        {"plain chain", "reopened after a disaster", 2},
+        {"plain chain", "same-id after a disaster", 2},
+        {"backfilled", "undone after a disaster", 2},
+        {"cleaned", "cleanup after a disaster", 3},
+        {"chain", "values", 2},
+        {"any inputs inputs-steps", "undone", 1},
+        {"any nodes plain-nodes", "repeat", 1},
+        {"limit", "mark-refused", 3},
+    };
+  }
   return {
-      {"plain", "reopened", 2},      {"plain", "same-id", 2},      {"chain", "values", 2},
-      {"backfilled", "undone", 3},   {"any", "undone", 2},         {"nodes", "repeat", 1},
-      {"plain-nodes", "repeat", 1},  {"limit", "mark-refused", 3}, {"inputs", "undone", 1},
-      {"inputs-steps", "undone", 1},
+      // What is listed, and how surely, depends on whether the nodes or the servers report first.
+      {"plain handlers backfilled nodes plain-nodes inputs-steps", "report-order after a disaster",
+       2},
+      {"chain any limit", "report-order after a disaster", 3},
+      {"", "report-order after a disaster", 4},
+      // A backfill's time stays listed although a node or another repair has done it. A step loses
+      // its parts and done nodes, and a manual run its identity, if only journals know of them.
+      {"backfilled any", "repeat after a disaster", 2},
+      {"cleaned chain plain-nodes limit inputs inputs-steps", "repeat after a disaster", 3},
+      {"", "repeat after a disaster", 4},
+      // A backfill that a recovery ends is not owed if the time is listed for another run. Nor are
+      // the parts, nodes and later steps that journals and reports do not name.
+      {"any inputs inputs-steps", "undone after a disaster", 2},
+      {"handlers chain nodes plain-nodes limit", "undone after a disaster", 3},
+      {"", "undone after a disaster", 4},
+      // A backfill of the root alone passes on no values, and journals have no inputs.
+      {"inputs-steps", "values after a disaster", 2},
+      {"handlers chain inputs", "values after a disaster", 3},
+      {"", "values after a disaster", 4},
+      // A report lists a run on several nodes, or a manual one, that journals seemed to settle.
+      {"plain-nodes inputs-steps", "reopened after a disaster", 3},
+      {"", "reopened after a disaster", 4},
   };
 }
 

@@ -39,6 +39,7 @@ struct Scenario {
 const std::vector<Scenario>& scenarios();
 
 struct KnownFault {
+  // Names with spaces between them. If empty, it is any scenario, from `depth` on.
   std::string scenario;
   std::string kind;  // See judge.h. It may end with " after a disaster".
   int depth = 0;     // At which the search finds it.
