@@ -99,6 +99,12 @@ std::vector<KnownFault> known_faults(state::ClusterVersion version) {
       // A report lists a run on several nodes, or a manual one, that journals seemed to settle.
       {"plain-nodes inputs-steps", "reopened after a disaster", 3},
       {"", "reopened after a disaster", 4},
+      // When two runs of a time overlap, the one that ends last decides, even over a mark or a late
+      // success.
+      {"", "repeat", 4},
+      {"", "undone", 4},
+      // A node's late success meets a repeat that fails.
+      {"", "stuck after a disaster", 4},
   };
 }
 
