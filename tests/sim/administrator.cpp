@@ -166,15 +166,16 @@ void Administrator::set_drained(const std::string& node, bool drained) {
   submit(make_write(state::Kind::SetNodeDrain, command));
 }
 
-void Administrator::save_snapshot() {
+std::vector<std::string> read_snapshot_pages(const store::Reader& reader) {
   constexpr std::size_t kPageBytes = 50'000;
-  snapshot_pages_ = {""};
-  must(env_.reader.scan("", "\xff", [this](std::string_view key, std::string_view value) {
+  std::vector<std::string> pages{""};
+  must(reader.scan("", "\xff", [&pages](std::string_view key, std::string_view value) {
     if (!state::is_archived(key)) return true;
-    if (snapshot_pages_.back().size() > kPageBytes) snapshot_pages_.emplace_back();
-    store::append_row(&snapshot_pages_.back(), key, value);
+    if (pages.back().size() > kPageBytes) pages.emplace_back();
+    store::append_row(&pages.back(), key, value);
     return true;
   }));
+  return pages;
 }
 
 void Administrator::restore_jobs(std::uint64_t id) {

@@ -16,6 +16,9 @@
 
 namespace dkron::sim {
 
+// The rows of a snapshot, as a restore sends them.
+std::vector<std::string> read_snapshot_pages(const store::Reader& reader);
+
 class Administrator {
  public:
   struct Environment {
@@ -47,7 +50,7 @@ class Administrator {
   void hold_when_waiting(Duration until);
   void set_paused(bool paused);
   void set_drained(const std::string& node, bool drained);
-  void save_snapshot();
+  void save_snapshot() { snapshot_pages_ = read_snapshot_pages(env_.reader); }
   // Step 0 begins the restore, step N sends page N, and the step after the last page finishes it.
   void restore(std::uint64_t id, const std::vector<std::string>& pages, std::uint64_t step);
   // Instead of finishing the restore, brings back some of its jobs.

@@ -130,19 +130,25 @@ recover::Inspection inspect_disk(const SimDisk& disk) {
   if (!disk.snapshot()) return report;  // It has been adopted, and has received nothing yet.
   report.term = disk.term;
   report.terms = {{disk.snapshot()->term, disk.snapshot()->index}};
-  const std::string* configuration = &disk.snapshot()->configuration;
   std::uint64_t index = disk.first_index();
   for (const DiskEntry& entry : disk.entries()) {
     if (entry.term > report.terms.back().term) report.terms.push_back({entry.term, index});
-    if (entry.type == RAFT_CHANGE) configuration = &entry.bytes;
     ++index;
   }
-  report.configuration = decode_servers(*configuration);
+  report.configuration = read_configuration(disk);
   report.last_term = report.terms.back().term;
   report.last_index = disk.last_index();
   report.certain_index = std::max(disk.committed, disk.snapshot()->index);
   report.digest = std::to_string(report.last_term) + "/" + std::to_string(report.last_index);
   return report;
+}
+
+std::vector<raft::Server> read_configuration(const SimDisk& disk) {
+  std::string latest = disk.snapshot() ? disk.snapshot()->configuration : "";
+  for (const DiskEntry& entry : disk.entries()) {
+    if (entry.type == RAFT_CHANGE) latest = entry.bytes;
+  }
+  return decode_servers(std::move(latest));
 }
 
 Commands read_commands(const SimDisk& disk, std::uint64_t up_to) {
@@ -162,9 +168,11 @@ void write_fresh_log(const FreshLog& log, SimDisk* disk) {
   disk->wipe();
   disk->identity = raft::StoredIdentity{log.identity, false};
   disk->term = log.term;
-  disk->install({log.index, log.term, log.index, encode_voters(log.voters),
-                 raft::wrap_manifest(make_manifest(log.commands, log.index))},
-                [] {});
+  const std::string manifest =
+      log.manifest.empty() ? make_manifest(log.commands, log.index) : log.manifest;
+  disk->install(
+      {log.index, log.term, log.index, encode_voters(log.voters), raft::wrap_manifest(manifest)},
+      [] {});
   disk->settle();
 }
 

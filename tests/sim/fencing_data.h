@@ -58,6 +58,8 @@ class FencingMachine final : public raft::StateMachine {
 
 // What recover::inspect() reports about a data directory, as far as a plan needs it.
 recover::Inspection inspect_disk(const SimDisk& disk);
+// The latest one in the log.
+std::vector<raft::Server> read_configuration(const SimDisk& disk);
 // The commands of the snapshot and of the log entries up to this index.
 Commands read_commands(const SimDisk& disk, std::uint64_t up_to);
 
@@ -66,7 +68,8 @@ struct FreshLog {
   std::uint64_t term = 0;
   std::uint64_t index = 0;
   std::vector<std::string> voters;
-  Commands commands;  // At least one.
+  Commands commands;  // At least one, unless there is a manifest.
+  std::string manifest{};
 };
 // Replaces everything on the disk with one snapshot.
 void write_fresh_log(const FreshLog& log, SimDisk* disk);

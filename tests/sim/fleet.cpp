@@ -41,16 +41,17 @@ struct Fleet::Program {
 };
 
 Fleet::Fleet(SimTime& time, Random& random, const Clock& clock, const Faults& faults,
-             const SimNetwork& network, std::size_t nodes, std::size_t limit)
+             const SimNetwork& network, std::size_t nodes, std::size_t limit,
+             const std::vector<std::string>& servers)
     : paced(limit),
       time_(time),
       random_(random),
       clock_(clock),
       faults_(faults),
       network_(network) {
-  for (std::size_t i = 0; i < nodes; ++i) {
+  for (std::size_t i = 0; i < nodes + servers.size(); ++i) {
     Node& node = *nodes_.emplace_back(std::make_unique<Node>());
-    node.name = std::string("node") + static_cast<char>('1' + i);
+    node.name = i < nodes ? "node" + std::to_string(i + 1) : servers[i - nodes];
     node.machine = std::make_shared<SimMachine>(time, random);
     node.machine->on_process = [this, &node](const RunKey& key, std::uint64_t fence) {
       ++started_;

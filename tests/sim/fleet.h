@@ -31,9 +31,10 @@ class Headquarters {
 
 class Fleet {
  public:
-  // `limit`: of scheduled runs that wait at the same time.
+  // `limit`: of scheduled runs that wait at the same time. `servers` run jobs too.
   Fleet(SimTime& time, Random& random, const Clock& clock, const Faults& faults,
-        const SimNetwork& network, std::size_t nodes, std::size_t limit);
+        const SimNetwork& network, std::size_t nodes, std::size_t limit,
+        const std::vector<std::string>& servers = {});
   ~Fleet();
 
   std::function<void(const std::string& node, const RunKey&, std::uint64_t fence)> on_process;
@@ -43,6 +44,7 @@ class Fleet {
   std::function<Headquarters*(const std::string& node)> find_headquarters;
 
   std::vector<std::string> names() const;
+  std::size_t index_of(const std::string& node) const;
   bool is_up(const std::string& node) const { return is_up(index_of(node)); }
   // What it tells in its tags.
   std::uint64_t journal_of(const std::string& node) const {
@@ -81,7 +83,6 @@ class Fleet {
     // earlier disk.
     std::map<RunKey, std::uint64_t> ordered_in;
   };
-  std::size_t index_of(const std::string& node) const;
   void deliver(Node& node, rpc::RunResult result, rpc::ServerService::OnResult done);
 
   SimTime& time_;

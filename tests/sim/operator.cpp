@@ -1,7 +1,7 @@
 // The operator of a simulated cluster: brings the group of servers to what is wanted.
 #include <algorithm>
 
-#include "simulation.h"
+#include "cluster.h"
 
 namespace dkron::sim {
 namespace {
@@ -14,15 +14,17 @@ const raft::Server* find_place(const raft::Status& status, const std::string& na
 
 }  // namespace
 
-void Simulation::keep_group() {
+void Cluster::keep_group() {
   time_.after(seconds(1), [this] { keep_group(); });
   SimServer* leader = find_leader();
   if (leader == nullptr) return;
   for (const auto& seat : seats_) change_group(*leader, *seat);
 }
 
-void Simulation::change_group(SimServer& leader, Seat& seat) {
+void Cluster::change_group(SimServer& leader, Seat& seat) {
   if (seat.ordered_by == leader.life()) return;  // It is not done yet.
+  if (seat.witness != &leader.witness()) return;  // Its data is from another recovery epoch.
+  if (scenario_.sites.servers_are_nodes && !leader.peers().is_alive(seat.name)) return;
   const raft::Status status = leader.raft().status();
   const raft::Server* place = find_place(status, seat.name);
   // As in GroupKeeper, a server of another region waits until RegionKeeper has listed it.
@@ -45,7 +47,7 @@ void Simulation::change_group(SimServer& leader, Seat& seat) {
   }
 }
 
-bool Simulation::is_group_complete() const {
+bool Cluster::is_group_complete() const {
   SimServer* leader = find_leader();
   if (leader == nullptr) return false;
   const raft::Status status = leader->raft().status();

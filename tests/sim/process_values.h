@@ -5,6 +5,8 @@
 // attempt that produced it.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "domain/model/known_run.h"
@@ -28,6 +30,7 @@ struct ProcessValues {
   std::string name;  // Of the value that it produces.
   std::string value;
   model::Values received;
+  std::optional<std::int32_t> failure_code{};  // Its exit code, if it fails.
 };
 
 }  // namespace dkron::sim

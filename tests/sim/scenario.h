@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/state/features.h"
 #include "lib/base/random.h"
 #include "sites.h"
 
@@ -38,6 +39,8 @@ struct Scenario {
   bool absent_nodes = false;
   bool shares_one_key = false;  // Many jobs queue for the same concurrency key.
   Sites sites;
+  bool predicts_decisions = true;  // See Witness.
+  state::ClusterVersion version = state::kMaxClusterVersion;
 
   // Two may take themselves for the leader.
   bool has_elections() const {

@@ -33,6 +33,7 @@ ProcessValues values_of(const executor::RunContext& context) {
 
 executor::RunResult result_of(const ProcessValues& values, bool success) {
   executor::RunResult result{success, {}, {}};
+  if (!success) result.exit_code = values.failure_code;
   if (values.prints_json) result.output = R"({"id": ")" + values.value + R"("})";
   return result;
 }
@@ -146,6 +147,10 @@ void SimMachine::kill_program() {
 }
 
 void SimMachine::lose_power() {
+  for (const auto& [key, process] : processes_) {
+    if (workload != nullptr && process.boot == boot_ && !process.has_succeeded.has_value())
+      workload->on_end(process.number, std::nullopt);
+  }
   ++boot_;
   synced_ += random_.below(journal_.size() - synced_ + 1);
   journal_.resize(synced_);
@@ -179,7 +184,8 @@ void SimMachine::step() {
 void SimMachine::check_result(const RunKey& key, const model::Execution& result,
                               std::uint64_t boot) const {
   if (result.lost) {
-    if (boot == boot_)
+    // With a workload, a recovery can send an attempt again whose record the node has deleted.
+    if (boot == boot_ && workload == nullptr)
       fail_simulation(run_name(key) +
                       " is lost on a machine that never went down: " + result.output);
     return;
@@ -249,7 +255,7 @@ std::unique_ptr<executor::Run> SimMachine::start(executor::RunContext context,
                                                  executor::Events events) {
   const RunKey key = key_of(context);
   listeners_[key] = std::move(events);
-  to_start_.push_back({key, context.fence, values_of(context)});
+  to_start_.push_back({key, context, values_of(context)});
   start_next();
   return std::make_unique<Handle>(*this, key);
 }
@@ -273,9 +279,17 @@ void SimMachine::spawn(const Start& start) {
   if (!processes_.emplace(start.key, Process{id, boot_, start.values}).second)
     fail_simulation(run_name(start.key) + " gets a second process on its node");
   spooled_.insert(start.key);
-  on_process(start.key, start.fence);
+  on_process(start.key, start.context.fence);
   on_values(start.values);
-  time_.after(any_run_time(random_), [this, key = start.key] { end(key, happens(random_, 850)); });
+  const RunKey key = start.key;
+  if (workload == nullptr) {
+    time_.after(any_run_time(random_), [this, key] { end(key, happens(random_, 850)); });
+    return;
+  }
+  Process& process = processes_.at(key);
+  const Workload::Fate fate = workload->on_start(start.context, &process.values);
+  process.number = fate.number;
+  time_.after(fate.length, [this, key, fate] { end(key, fate.succeeds); });
 }
 
 std::unique_ptr<executor::Run> SimMachine::adopt(executor::RunContext context,
@@ -300,6 +314,7 @@ void SimMachine::cancel(const RunKey& key) {
 void SimMachine::end(const RunKey& key, bool success) {
   if (find(key) == nullptr || processes_.at(key).has_succeeded.has_value()) return;
   processes_.at(key).has_succeeded = success;
+  if (workload != nullptr) workload->on_end(processes_.at(key).number, success);
   step();
   tell_end(key, result_of(processes_.at(key).values, success));
 }

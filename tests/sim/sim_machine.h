@@ -26,6 +26,21 @@ namespace dkron::sim {
 
 using model::RunKey;
 
+// Decides what processes do, which is otherwise left to chance, and hears how they end.
+class Workload {
+ public:
+  struct Fate {
+    Duration length{0};
+    bool succeeds = true;
+    std::size_t number = 0;  // Of the process.
+  };
+  virtual ~Workload() = default;
+  // It may replace the value that the process produces.
+  virtual Fate on_start(const executor::RunContext& context, ProcessValues* values) = 0;
+  // Without a result, its machine has lost power.
+  virtual void on_end(std::size_t number, std::optional<bool> success) = 0;
+};
+
 class SimMachine final : public node::Disk, public executor::Executor {
  public:
   static constexpr Duration kUsualPace = microseconds(200);
@@ -35,6 +50,7 @@ class SimMachine final : public node::Disk, public executor::Executor {
 
   std::function<void(const RunKey&, std::uint64_t fence)> on_process;
   std::function<void(const ProcessValues&)> on_values;
+  Workload* workload = nullptr;
 
   // Soon behind one of the next steps in the life of a run: a write, a start, an end. They take
   // milliseconds, so a moment that is drawn from all time falls between none.
@@ -79,10 +95,11 @@ class SimMachine final : public node::Disk, public executor::Executor {
     ProcessValues values;
     std::optional<bool> has_succeeded{};  // Absent: it has not come to an end of its own.
     bool is_collected = false;            // Nobody can hear of its exit any more.
+    std::size_t number = 0;               // See Workload.
   };
   struct Start {
     RunKey key;
-    std::uint64_t fence = 0;
+    executor::RunContext context;
     ProcessValues values;
   };
 

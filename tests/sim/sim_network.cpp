@@ -25,7 +25,7 @@ void SimNetwork::deliver_later(const Link& link, const std::shared_ptr<const Mes
   newest_[link] = at;
   time_.after(at - time_.now(), [this, link, message] {
     const auto receiver = receivers_.find(link.second);
-    if (receiver == receivers_.end() || cut_.count(link) != 0) return;
+    if (receiver == receivers_.end() || !is_open(link.first, link.second)) return;
     if (admits && !admits(link.first, link.second)) return;
     ++delivered_;
     receiver->second->receive(message);

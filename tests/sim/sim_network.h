@@ -51,6 +51,8 @@ class SimNetwork {
 
   // If set, a message is dropped unless this holds when it is sent and when it arrives.
   std::function<bool(const std::string& from, const std::string& to)> admits;
+  // If set, a link is also cut while this holds.
+  std::function<bool(const std::string& from, const std::string& to)> is_barred;
   // If set, it is added to the delay of the weather.
   std::function<Duration(const std::string& from, const std::string& to)> distance;
 
@@ -64,7 +66,7 @@ class SimNetwork {
   void heal() { cut_.clear(); }
   void set_weather(const Weather& weather) { weather_ = weather; }
   bool is_open(const std::string& from, const std::string& to) const {
-    return cut_.count({from, to}) == 0;
+    return cut_.count({from, to}) == 0 && !(is_barred && is_barred(from, to));
   }
   // A question and its answer get through.
   bool is_open_both(const std::string& a, const std::string& b) const {

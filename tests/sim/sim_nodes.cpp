@@ -1,5 +1,7 @@
 #include "sim_nodes.h"
 
+#include <algorithm>
+
 #include "core/runner/admission.h"
 #include "random_job.h"
 
@@ -18,6 +20,7 @@ SimNodes::SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
       client_(world_, [this](const std::string& node, const RunKey& key) {
         under_way_.erase({node, key});
       }) {
+  if (sites_.servers_are_nodes) return;
   for (const std::string& server : sites_.servers) add_server(server);
 }
 
@@ -26,6 +29,11 @@ void SimNodes::add_server(const std::string& name) {
   gossip::Member member;
   member.name = name;
   member.status = gossip::MemberStatus::Alive;
+  member.meta = gossip::encode_tags(server_tags(name));
+  peers_.apply(member);
+}
+
+gossip::Tags SimNodes::server_tags(const std::string& name) const {
   gossip::Tags tags{
       {"role", "dkron"},
       {"server", "true"},
@@ -36,8 +44,7 @@ void SimNodes::add_server(const std::string& name) {
       {std::string(cluster::kLedgerTag), "1"},
       {std::string(cluster::kPriorityTag), std::to_string(sites_.priority_of(name))}};
   if (sites_.is_witness(name)) tags[std::string(cluster::kWitnessTag)] = "1";
-  member.meta = gossip::encode_tags(tags);
-  peers_.apply(member);
+  return tags;
 }
 
 std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
@@ -71,7 +78,7 @@ std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
   };
   remote_ = &remote;
   for (const std::string& node : world_.fleet.names()) {
-    believe(node, true);
+    believe(node, !sites_.servers_are_nodes || world_.reaches(node));
     watch(node);
   }
   return std::make_unique<View>(*this);
@@ -99,23 +106,26 @@ void SimNodes::believe(const std::string& node, bool alive) {
   gossip::Member member;
   member.name = node;
   member.status = alive ? gossip::MemberStatus::Alive : gossip::MemberStatus::Failed;
-  member.meta = gossip::encode_tags(
-      {{"role", "dkron"},
-       {"region", sites_.region_of(node)},
-       {"rpc_addr", node},
-       {"pool", "main"},
-       {"host", sites_.host_tag(node)},
-       {std::string(cluster::kMaxVersionTag), std::to_string(program.version)},
-       {std::string(cluster::kLedgerTag), std::to_string(journal)}});
+  const bool is_server = std::ranges::contains(sites_.servers, node);
+  gossip::Tags tags{{"role", "dkron"},
+                    {"region", sites_.region_of(node)},
+                    {"rpc_addr", node},
+                    {"pool", "main"},
+                    {"kind", is_server ? "server" : "agent"},
+                    {"host", sites_.host_tag(node)},
+                    {std::string(cluster::kMaxVersionTag), std::to_string(program.version)},
+                    {std::string(cluster::kLedgerTag), std::to_string(journal)}};
+  if (is_server) tags.merge(server_tags(node));
+  member.meta = gossip::encode_tags(tags);
   peers_.apply(member);
-  remote_->on_peer_change(node);
+  on_peer_change ? on_peer_change(node) : remote_->on_peer_change(node);
 }
 
 std::vector<state::RunTarget> SimNodes::select(const std::optional<model::StringMap>& tags,
                                                const needs::Needs& needs) {
   std::vector<state::RunTarget> targets;
   model::StringMap wanted = tags.value_or(model::StringMap());
-  wanted.try_emplace("pool", "main");  // Simulated servers run no jobs.
+  wanted.try_emplace("pool", "main");  // Servers have that tag only if they run jobs.
   for (const std::string& node : peers_.select(wanted, world_.random, nullptr, needs))
     targets.push_back({node, journal_of(node)});
   return targets;

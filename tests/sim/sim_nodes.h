@@ -31,6 +31,9 @@ class SimNodes {
            SimRunClient::Surroundings world, std::size_t spare,
            std::function<void(const state::AttemptOpened&)> on_dispatch, Sites sites = {});
 
+  // If it is not set, only the leader's RemoteRuns hears of a change.
+  std::function<void(const std::string& node)> on_peer_change;
+
   const cluster::PeerTable& peers() const { return peers_; }
   rpc::RunClient& client() { return client_; }
   // For Leader::Services::make_nodes.
@@ -57,6 +60,7 @@ class SimNodes {
  private:
   needs::Program program_of(const std::string& node) const;
   void add_server(const std::string& name);
+  gossip::Tags server_tags(const std::string& name) const;
   void watch(const std::string& node);
   void believe(const std::string& node, bool alive);
 

@@ -2,6 +2,8 @@
 
 #include <cstdio>
 
+#include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "due_index.pb.h"
 #include "report.h"
 #include "storage/raft/transport/address.h"
@@ -42,10 +44,12 @@ SimServer::SimServer(Environment environment)
   raft_->start();
   load_index();
   leader_ = std::make_unique<leader::Leader>(leader_services());
+  if (env_.sites.servers_are_nodes)
+    nodes_->on_peer_change = std::bind_front(&leader::Leader::on_peer_change, leader_.get());
   leader_->add_duty({.stop = [this] { nodes_->stop(); }});
   leader_->add_duty({[this] {
     store::SetClusterVersionCommand command;
-    command.set_version(state::kMaxClusterVersion);
+    command.set_version(env_.version);
     // The jobs are too few for runner::DueIndexer, but all rules must keep the index right.
     store::IndexDueTimesCommand due_times;
     due_times.add_blocks(0);
@@ -159,11 +163,22 @@ leader::Leader::Services SimServer::leader_services() {
               },
           .process_output = [](std::uint64_t, auto run, auto done) { done(std::move(run)); },
           .check_processor = [](const auto&, const auto&) { return Result<void>(); },
+          .own_server = own_server(),
           // With few spare places, the simulator's few jobs also fill their lanes.
           .launch_options = {.catch_up_rate = env_.life % 2 == 0 ? 200U : 0U,
                              .jobs_per_lane = env_.spare / 4},
           .definitions = &machine_->definitions(),
           .is_witness = env_.sites.is_witness(env_.name)};
+}
+
+leader::RunRecall::OwnServer SimServer::own_server() {
+  if (!env_.sites.servers_are_nodes) return {};
+  return {{env_.name, env_.fleet.journal_of(env_.name)},
+          [this](Instant since) { return env_.fleet.runs(env_.name).list_known(since); },
+          [this] {
+            const auto all = must(state::read_recoveries(store_->reader())).list();
+            return all.empty() ? Instant() : model::get_time(all.rbegin()->at());
+          }};
 }
 
 void SimServer::on_changes(const state::Changes& changes) {
@@ -173,6 +188,7 @@ void SimServer::on_changes(const state::Changes& changes) {
     if (std::holds_alternative<state::StateReplaced>(change)) load_index();
     state::notify(*nodes_, change);
     leader_->on_applied(change);
+    if (extension_ != nullptr) extension_->on_applied(change);
   }
 }
 

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "coordination/cluster/hand_over.h"
 #include "coordination/cluster/regions/region_keeper.h"
@@ -41,6 +42,13 @@ class SimServer final : public Headquarters {
     std::uint64_t trailing_entries = 0;
     std::function<SimRaft*(const std::string& name)> find_peer;
     Sites sites{};
+    state::ClusterVersion version = state::kMaxClusterVersion;  // That its leader commits.
+  };
+  // More of the program, for the same life.
+  class Extension {
+   public:
+    virtual ~Extension() = default;
+    virtual void on_applied(const state::Change& change) = 0;
   };
   explicit SimServer(Environment environment);
   ~SimServer() override;
@@ -49,6 +57,13 @@ class SimServer final : public Headquarters {
   // Results are proposed as soon as raft takes them.
   bool takes_results() const { return raft_->is_leader(); }
   leader::LeaderControl& control() { return leader_->control(); }
+  leader::Leader& leader() { return *leader_; }
+  SimLoop& loop() { return loop_; }
+  const store::Store& store() const { return *store_; }
+  const Witness& witness() const { return env_.witness; }
+  // Before time passes.
+  void extend(std::unique_ptr<Extension> extension) { extension_ = std::move(extension); }
+  Extension* extension() const { return extension_.get(); }
   SimRaft& raft() { return *raft_; }
   const SimClock& clock() const { return env_.clock; }
   const state::Machine& machine() const { return *machine_; }
@@ -69,6 +84,7 @@ class SimServer final : public Headquarters {
   SimRaft::Surroundings raft_surroundings();
   void on_turn(struct raft& raft);
   leader::Leader::Services leader_services();
+  leader::RunRecall::OwnServer own_server();
   void on_changes(const state::Changes& changes);
   void load_index();
   void add_region_keeper();
@@ -91,6 +107,7 @@ class SimServer final : public Headquarters {
   std::unique_ptr<cluster::HandOver> hand_over_;
   std::unique_ptr<cluster::RegionKeeper> region_keeper_;
   std::unique_ptr<cluster::LeaderSteering> steering_;
+  std::unique_ptr<Extension> extension_;
 };
 
 }  // namespace dkron::sim

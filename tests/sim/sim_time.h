@@ -119,5 +119,9 @@ class SimClock final : public Clock {
 // A duration in [least, most].
 Duration any_duration(Random& random, Duration least, Duration most);
 bool happens(Random& random, std::uint64_t permille);
+template <class Items>
+const auto& pick(Random& random, const Items& items) {
+  return items[random.below(items.size())];
+}
 
 }  // namespace dkron::sim

@@ -7,30 +7,17 @@
 namespace dkron::sim {
 
 Simulation::Simulation(std::uint64_t seed, Duration troubled, Layout layout)
-    : random_(seed),
+    : Cluster(seed, [layout](Random& random) { return draw_scenario(random, layout); }),
       troubled_(troubled),
-      scenario_(draw_scenario(random_, layout)),
-      network_(time_, random_),
-      witness_(time_, scenario_.sites),
-      node_clock_(time_),
-      // A former leader's launches may come on top of a new one's.
-      fleet_(time_, random_, node_clock_, faults_, network_, scenario_.nodes,
-             scenario_.spare * scenario_.nodes * (scenario_.has_elections() ? 2 : 1)),
       client_(random_, node_clock_, witness_, scenario_.jobs, scenario_.shares_one_key),
       administrator_({time_, random_, node_clock_, scenario_, witness_.reader(), fleet_.names(),
                       [this]() -> state::Control* {
                         SimServer* leader = find_office();
                         return leader != nullptr ? &leader->control() : nullptr;
                       }}) {
-  if (layout != Layout::OneSite) {
-    network_.distance = [&sites = scenario_.sites](const auto& from, const auto& to) {
-      return milliseconds(sites.site_of(from) == sites.site_of(to) ? 0 : 40);
-    };
-  }
   fleet_.paced.is_paced = [this](std::int64_t group) {
     return witness_.promises().is_paced(group);
   };
-  fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
   fleet_.on_process = [this](const std::string& node, const RunKey& key, std::uint64_t fence) {
     witness_.on_used({key.uid, key.group, node, key.attempt, fence});
     witness_.on_process(key);
@@ -38,84 +25,10 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, Layout layout)
   fleet_.on_values = [this](const ProcessValues& process) {
     witness_.start_promises().on_process(process);
   };
-  for (std::size_t i = 0; i < scenario_.servers; ++i) {
-    auto seat = std::make_unique<Seat>("server" + std::to_string(i + 1), time_, random_);
-    seat->disk.on_stored = [this, name = seat->name](std::uint64_t index, const DiskEntry& entry) {
-      witness_.on_stored(name, index, entry);
-    };
-    if (scenario_.small_clock_steps)
-      seat->clock.step(any_duration(random_, Duration(0), seconds(2)));
-    seats_.push_back(std::move(seat));
-  }
 }
 
 Simulation::~Simulation() {
-  for (auto& seat : seats_) seat->server.reset();
-}
-
-// ---- Servers
-
-void Simulation::start_server(Seat& seat) {
-  if (seat.server != nullptr) return;
-  SimServer::Environment environment{time_,
-                                     random_,
-                                     seat.clock,
-                                     faults_,
-                                     seat.disk,
-                                     network_,
-                                     fleet_,
-                                     seat.store,
-                                     witness_,
-                                     seat.name,
-                                     ++lives_,
-                                     &seat == seats_.front().get(),
-                                     scenario_.spare,
-                                     scenario_.snapshot_threshold_entries,
-                                     scenario_.trailing_entries,
-                                     [this](const std::string& name) -> SimRaft* {
-                                       SimServer* server = find_server(name);
-                                       return server != nullptr ? &server->raft() : nullptr;
-                                     },
-                                     scenario_.sites};
-  seat.server = std::make_unique<SimServer>(std::move(environment));
-}
-
-void Simulation::crash_server(Seat& seat) {
-  if (seat.server == nullptr) return;
-  ++summary_.crashes;
-  summary_.installed_snapshots += seat.server->restored_snapshots();
-  // What libraft does when it is closed comes too late for the disk.
-  seat.disk.crash();
-  seat.server.reset();
-  seat.store.crash();
-}
-
-// Of those who take themselves for the leader, the one of the newest term; of those that `node`
-// reaches, when one is named.
-SimServer* Simulation::find_leader(const std::string& node) const {
-  SimServer* leader = nullptr;
-  std::uint64_t term = 0;
-  for (const auto& seat : seats_) {
-    if (seat->server == nullptr || !seat->server->takes_results()) continue;
-    if (!node.empty() && !network_.is_open(node, seat->name)) continue;
-    const std::uint64_t own = seat->server->raft().status().term;
-    if (own <= term) continue;
-    leader = seat->server.get();
-    term = own;
-  }
-  return leader;
-}
-
-SimServer* Simulation::find_office() const {
-  SimServer* leader = find_leader();
-  return leader != nullptr && leader->holds_office() ? leader : nullptr;
-}
-
-SimServer* Simulation::find_server(const std::string& name) const {
-  for (const auto& seat : seats_) {
-    if (seat->name == name) return seat->server.get();
-  }
-  return nullptr;
+  end_servers();
 }
 
 // ---- Clients
@@ -153,12 +66,7 @@ void Simulation::wait_for_backfills() {
 // ---- The history
 
 Summary Simulation::run() {
-  for (const auto& seat : seats_) start_server(*seat);
-  keep_group();
-  while (!is_group_complete() || find_office() == nullptr) {
-    time_.run_until(time_.now() + seconds(1));
-    if (time_.now() > minutes(2)) fail_simulation("no cluster comes about");
-  }
+  form();
   if (scenario_.sites.has_three_sites()) time_.run_until(time_.now() + seconds(15));
   administrator_.create_calendars();
   administrator_.create_pools();
@@ -240,7 +148,7 @@ void Simulation::check_end() {
       fail_simulation(seat->name + " stays behind at entry " +
                       std::to_string(seat->server->machine().applied_index()));
     }
-    witness_.check_replica(seat->name, seat->store);
+    witness_.check_replica(seat->name, *seat->store);
     check_index(*seat->server);
   }
   witness_.check_replay();

@@ -14,11 +14,13 @@ namespace dkron::sim {
 enum class Layout : std::uint8_t { OneSite, TwoRegions, ThreeSites };
 
 struct Sites {
-  std::vector<std::string> servers{};  // Empty if there is only one site.
+  std::vector<std::string> servers{};  // May be empty if there is only one site.
   std::size_t east_servers = 0;
   std::size_t east_nodes = 0;
   Layout layout = Layout::OneSite;
   std::map<std::string, needs::Program> programs{};  // Of the nodes that run an older one.
+  // Servers run jobs, and a server knows only the members that it has reached since its start.
+  bool servers_are_nodes = false;
 
   bool has_standby() const { return layout == Layout::TwoRegions; }
   bool has_three_sites() const { return layout == Layout::ThreeSites; }

@@ -46,9 +46,9 @@ void Simulation::trouble_servers(Seat& seat) {
   // Not while it has applied more than is on its own disk, see docs/internals/testing.md.
   const bool is_stored = server->machine().applied_index() <= seat.disk.last_index();
   if (is_stored && random_.below(4) == 0) {
-    if (auto flushed = seat.store.flush(); !flushed) fail_simulation("flush failed");
+    if (auto flushed = seat.store->flush(); !flushed) fail_simulation("flush failed");
   }
-  witness_.on_state(seat.name, server->machine().applied_index(), seat.store);
+  witness_.on_state(seat.name, server->machine().applied_index(), *seat.store);
 }
 
 void Simulation::crash_for_a_while(Seat& seat) {

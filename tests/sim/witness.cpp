@@ -415,7 +415,7 @@ void Witness::check_edit_lost_nothing(const Watched& before, const model::Job& j
 // ---- State
 
 void Witness::on_dispatch(const state::AttemptOpened& a) const {
-  if (opened_.count({a.job->uid, a.group, a.node, a.attempt, a.fence}) == 0) {
+  if (predicts_ && opened_.count({a.job->uid, a.group, a.node, a.attempt, a.fence}) == 0) {
     fail_simulation("a run of " + a.job->name + " was dispatched that is not committed");
   }
 }

@@ -39,6 +39,9 @@ namespace dkron::sim {
 class Witness {
  public:
   explicit Witness(const SimTime& time, Sites sites = {});
+  // For a log that begins with that state. This one predicts no decisions: it checks only
+  // consensus, the replicas and the state's invariants.
+  Witness(const SimTime& time, const store::MemoryStore& first);
 
   // Prints what happens to the job of that name.
   void trace(std::string job) { traced_ = std::move(job); }
@@ -67,7 +70,9 @@ class Witness {
   bool has_opened(std::int64_t group) const { return groups_.count(group) != 0; }
   std::vector<std::string> job_names() const;
   // Of the newest entry with commands that was committed; 0: none.
-  std::uint64_t last_index() const { return entries_.empty() ? 0 : entries_.back().index; }
+  std::uint64_t last_index() const {
+    return entries_.empty() ? first_index_ : entries_.back().index;
+  }
   std::uint64_t entries() const { return entries_.size(); }
   std::uint64_t terms() const { return leaders_.size(); }
 
@@ -80,6 +85,7 @@ class Witness {
   // Another replica that applied the whole log holds the same rows.
   void check_replica(const std::string& name, const store::MemoryStore& store) const;
   void check_replay() const;
+  void check_invariants();
   const store::MemoryStore& store() const { return store_; }
   const store::Reader& reader() const { return state_->reader(); }
   const Promises& promises() const { return promises_; }
@@ -161,6 +167,9 @@ class Witness {
 
   const SimTime& time_;
   const Sites sites_;
+  const bool predicts_ = true;
+  std::uint64_t first_index_ = 0;
+  std::uint64_t checked_index_ = 0;  // By check_invariants().
   store::Regions regions_;
   std::deque<Entry> entries_;
   std::unordered_set<std::uint64_t> committed_;    // Checksums of commands.

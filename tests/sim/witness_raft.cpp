@@ -32,7 +32,19 @@ bool is_same(const std::vector<raft::Command>& a, std::span<const raft::CommandV
                     });
 }
 
+store::MemoryStore& copy_rows(const store::MemoryStore& from, store::MemoryStore& to) {
+  for (const auto& [key, value] : from.rows()) to.batch().put(key, value);
+  must(to.commit());
+  return to;
+}
+
 }  // namespace
+
+Witness::Witness(const SimTime& time, const store::MemoryStore& first)
+    : time_(time), sites_(), predicts_(false), state_(open_store(copy_rows(first, store_))) {
+  machine_ = must(state::Machine::open(*state_, [](const state::Changes&, std::uint64_t) {}));
+  first_index_ = machine_->applied_index();
+}
 
 std::vector<raft::CommandView> views_of(const Entry& entry) {
   std::vector<raft::CommandView> views;
@@ -61,7 +73,7 @@ const Entry& Witness::on_apply(const std::string& server, std::uint64_t before, 
   if (known->index != index || !is_same(known->commands, commands)) {
     fail_simulation(what + ", which others have seen with other commands");
   }
-  const std::uint64_t expected = known == entries_.begin() ? 0 : std::prev(known)->index;
+  const std::uint64_t expected = known == entries_.begin() ? first_index_ : std::prev(known)->index;
   if (before != expected) {
     fail_simulation(what + " behind entry " + std::to_string(before) + " and leaves out entry " +
                     std::to_string(expected));
@@ -82,17 +94,25 @@ void Witness::define(const std::string& server, std::uint64_t before, std::uint6
     entry.commands.push_back({c.kind, c.version, c.request_id, std::string(c.payload)});
     committed_.insert(checksum_of(entry.commands.back()));
   }
-  start_promises_.before_entry(entry, cluster_version());
-  pipelines_.before_entry(index, entry.commands);
+  if (predicts_) start_promises_.before_entry(entry, cluster_version());
+  if (predicts_) pipelines_.before_entry(index, entry.commands);
   auto outcomes = machine_->apply(index, commands);
   if (!outcomes) fail_simulation("the witness cannot apply: " + outcomes.error().message);
   entry.outcomes = std::move(*outcomes);
   changes_.clear();
   machine_->publish();
-  for (const std::string& violation : must(state::check_invariants(reader(), before)))
-    fail_simulation("after entry " + std::to_string(index) + ": " + violation);
+  // The invariants cost far more than everything else, and a broken one rarely heals.
+  constexpr std::size_t kEntriesPerCheck = 64;
+  if (predicts_ || entries_.size() % kEntriesPerCheck == 1) check_invariants();
+  if (!predicts_) return;
   read_entry(entry);
   start_promises_.after_entry(entry, changes_);
+}
+
+void Witness::check_invariants() {
+  const std::uint64_t since = std::exchange(checked_index_, last_index());
+  for (const std::string& violation : must(state::check_invariants(reader(), since)))
+    fail_simulation("after entry " + std::to_string(last_index()) + ": " + violation);
 }
 
 void Witness::on_state(const std::string& server, std::uint64_t index,
