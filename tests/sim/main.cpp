@@ -5,6 +5,11 @@
 //   --seconds=T   random seeds for so long. It continues after failures, and lists them in the end
 //                 (search.h). Without any of these three, one random seed
 //   --minutes=M   virtual minutes of trouble in each (default 10)
+//   --world       simulate the world of users, faults and disasters instead (world/world.h). It has
+//                 further flags (world/campaign.h), 2 minutes by default, and at most 60. With both
+//                 --seed and --seeds, it runs so many seeds from that one on
+//   --former-faults  show that the world finds the faults of cluster version 11. With
+//                 --seeds=N, it leaves out those that fewer than one of N seeds has
 //   --replication simulate faults that stall replication instead (replication_simulation.h)
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
@@ -52,6 +57,7 @@
 #include "report.h"
 #include "search.h"
 #include "simulation.h"
+#include "world/campaign.h"
 
 namespace dkron::sim {
 namespace {
@@ -64,6 +70,8 @@ struct Wish {
   std::string job;
   std::string promise;
   std::set<std::string> scenarios;  // Their flags.
+  world::Campaign world;
+  bool former_faults = false;
   bool regions = false;
   bool sites = false;
   bool all = false;
@@ -80,6 +88,7 @@ struct NamedScenario {
 
 std::vector<NamedScenario> scenarios_of(const Wish& wish) {
   return {
+      {"--world", std::bind_front(world::simulate_world, std::cref(wish.world))},
       {"--replication", simulate_replication},
       {"--bootstrap", simulate_bootstrap},
       {"--backup", simulate_backup},
@@ -116,6 +125,10 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->raft = true;
     } else if (std::ranges::count(scenarios_of(*wish), argv[i], &NamedScenario::flag) > 0) {
       wish->scenarios.insert(argv[i]);
+    } else if (std::strcmp(argv[i], "--former-faults") == 0) {
+      wish->former_faults = true;
+    } else if (read_number(argv[i], "--minutes", &wish->minutes)) {
+      wish->world.setup.length = minutes(std::clamp<std::uint64_t>(wish->minutes, 1, 60));
     } else if (std::strcmp(argv[i], "--regions") == 0) {
       wish->regions = true;
     } else if (std::strcmp(argv[i], "--sites") == 0) {
@@ -131,13 +144,15 @@ bool read_wish(int argc, char** argv, Wish* wish) {
     } else if (!read_number(argv[i], "--seeds", &wish->seeds) &&
                !read_number(argv[i], "--seed", &wish->seed) &&
                !read_number(argv[i], "--seconds", &wish->seconds) &&
-               !read_number(argv[i], "--minutes", &wish->minutes)) {
+               !wish->world.read_flag(argv[i])) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
                    "[--pipelines] [--alerts] [--deadlines] [--owed] [--incidents] "
-                   "[--quiet-week] [--verbose] [--commands]\n");
+                   "[--quiet-week] [--verbose] [--commands] [--former-faults] [--world "
+                   "[--with=PARTS] [--without=PARTS] [--only=PARTS] [--cluster-version=N] "
+                   "[--list-faults] [--history]]\n");
       return false;
     }
   }
@@ -199,7 +214,8 @@ void run_cluster(std::uint64_t seed, const Wish& wish, Layout layout, Summary* t
 void run(std::uint64_t seed, const Wish& wish, const Attempt& attempt, Summary* total) {
   for (const NamedScenario& scenario : scenarios_of(wish)) {
     if (wish.all || wish.scenarios.contains(scenario.flag))
-      attempt(seed, scenario.flag, [&] { run_scenario(seed, wish, scenario); });
+      attempt(seed, scenario.flag == "--world" ? wish.world.flags() : scenario.flag,
+              [&] { run_scenario(seed, wish, scenario); });
   }
   if (!runs_default(wish)) return;
   const auto run_layout = [&](Layout layout) {
@@ -228,6 +244,15 @@ int search_seeds(const Wish& wish) {
 
 int run_all(const Wish& wish) {
   check_job_generators();
+  if (wish.former_faults) {
+    world::find_former_faults(wish.seeds);
+    return 0;
+  }
+  if (wish.scenarios == std::set<std::string>{"--world"} && wish.seeds > 0 && wish.seconds == 0 &&
+      !wish.twice) {
+    world::run_campaign(wish.world, std::max<std::uint64_t>(wish.seed, 1), wish.seeds);
+    return 0;
+  }
   Summary total;
   if (wish.seed != 0) {
     run(wish.seed, wish, attempt_here, &total);

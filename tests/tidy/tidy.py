@@ -11,6 +11,7 @@ import json_text
 import standard_headers
 import structure
 import version_floor
+import world
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -91,6 +92,7 @@ def main():
     problems += structure.find_problems(ROOT / "src")
     problems += json_text.find_problems(ROOT / "src")
     problems += version_floor.find_problems(ROOT / "src")
+    problems += world.find_problems(ROOT)
     for problem in problems:
         print(problem)
     for path in sorted((ROOT / "tests").rglob("*.py")):

@@ -1,0 +1,41 @@
+// The faults of the product that the world finds, by the names that the properties give them.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace dkron::sim::world {
+
+// They do not fail a simulation, and a campaign lists their seeds. Delete a row with its fault.
+struct KnownFault {
+  std::string_view name;
+  std::string_view cause;
+};
+inline constexpr std::array<KnownFault, 0> kKnownFaults{};
+
+// The rules of cluster version 11 have these, which shows that the world can find them.
+struct FormerFault {
+  std::string_view name;
+  std::string_view parts;    // That are enough for it.
+  std::uint64_t rarity = 1;  // About one of so many seeds has it.
+};
+inline constexpr auto kFormerFaults = std::to_array<FormerFault>({
+    {"forgets-part", "all-agents,each-parent,failures"},
+    {"repair-repeats-part", "all-agents,each-parent,failures"},
+    {"forgets-trigger", "failures,triggers"},
+    {"scatters-advice", "failures,triggers", 3},
+    {"doubts-needlessly", "cleanups,closings,failures,recovery", 3},
+    {"restarts-step", "cleanups,closings,failures,recovery", 7},
+    {"refuses-mark", "active-limits,failures,recovery", 10},
+    {"views-differ", "agent-stops,partitions,slow-runs", 10},
+    {"repair-repeats", "cleanups,closings,failures,recovery", 20},
+    {"lacks-values", "cleanups,closings,failures,recovery", 25},
+    {"reopens", "cleanups,closings,failures,recovery", 25},
+    {"restarts-retry", "concurrency,failures,pool,retries,slow-runs,takeover", 25},
+    {"restarts-time", "failures,operator,recovery,retries,slow-runs", 15},
+    {"forgets-backfill", "backfills,failures,receiver,recovery", 15},
+    {"leaves-incident-open", "backfills,failures,receiver,recovery", 15},
+});
+
+}  // namespace dkron::sim::world
