@@ -200,6 +200,8 @@ dkron_integration_test(recovery TIMEOUT 600
 dkron_integration_test(online_recovery TIMEOUT 400 SOURCES coordination/recover agent/recovery)
 dkron_integration_test(settled_work TIMEOUT 300
   SOURCES core/state/reports core/state/owed core/state/pipelines coordination/recover)
+dkron_integration_test(doubt TIMEOUT 300
+  SOURCES core/state/start core/state/reports core/state/owed coordination/recover roles/leader)
 dkron_integration_test(restore_location TIMEOUT 120 SOURCES core/archive tools/cli/backup)
 dkron_integration_test(partial_restore TIMEOUT 300
   SOURCES core/state/backup roles/api/backup tools/cli/backup)
@@ -370,6 +372,7 @@ set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS "soak;sim;batch")
 dkron_test_inputs(soak.sim NEEDS dkron_sim)
 
 add_subdirectory(sim)
+add_subdirectory(checker)
 add_subdirectory(gossip_sim)
 add_subdirectory(upgrade)
 add_subdirectory(docs)

@@ -6,8 +6,10 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/needs/rules.h"
+#include "core/state/owed/journal_evidence.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
+#include "core/state/pipelines/steps/done_nodes.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
@@ -19,8 +21,13 @@ namespace {
 
 using store::LedgerRow;
 
-// Whether the job's backfill repeats times, so that a later success does not make up for one.
-Result<bool> is_full_backfill(const OwedList& list) {
+// Whether the run's backfill repeats times, so that a later success does not make up for one. That
+// is assumed of a backfill which only the old servers of a recovery knew.
+Result<bool> is_full_backfill(const OwedList& list, std::int64_t run) {
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  DK_ASSIGN(const bool is_of_lost_history,
+            has_lost_history_since(list.reader(), Instant::from_unix_nanos(run)));
+  if (version >= kSafeDefaultsVersion && is_of_lost_history) return true;
   DK_ASSIGN(const auto backfill, find_backfill(list.reader(), list.uid()));
   return backfill && !backfill->request().missed_only();
 }
@@ -75,6 +82,11 @@ Result<void> list_open_pipeline(OwedList& list, const store::Time& time) {
 // A run without a pipeline run leaves the steps of its time owed.
 Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   if (!run.has_scheduled_at()) {
+    if (run.manual_work() != 0) {
+      DK_ASSIGN(const auto done,
+                list.take(OwedEntry::MANUAL, run.manual_work(), run.manual_work()));
+      for (const OwedEntry& entry : done) DK_TRY(settle_attention(list, entry, OwedEnd::Succeeded));
+    }
     const bool is_manual = run.kind() == store::OpenGroup::MANUAL && !run.lacks_inputs();
     return is_manual ? close_by_manual_success(list, root_of(run), run.inputs()) : Result<void>();
   }
@@ -94,6 +106,7 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   entry.mutable_root_success()->set_run(run.group());
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
+  entry.clear_done_nodes();
   if (!may_have_run(entry.reason())) entry.clear_is_lost();
   DK_TRY(pass_on_root_values(list, entry));
   return list.put(entry);
@@ -136,23 +149,56 @@ Result<void> record_undone_run(OwedList& list, OwedEntry entry, OwedSource sourc
   return is_stale ? clear_unreported(list) : Result<void>();
 }
 
+// A run that is to begin a pipeline run has to pass on the values of all nodes, so it spares none.
+Result<void> keep_done_nodes(const OwedList& list, const store::OpenGroup& run, OwedEntry* entry) {
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  const store::JobState& job = list.job().state;
+  if (version < kSafeDefaultsVersion || (!entry->is_partial() && !job.has_owed())) return {};
+  DK_ASSIGN(const auto listed,
+            find_owed_from(list.reader(), list.uid(), entry->kind(), entry->last()));
+  DK_ASSIGN(const auto latest, find_owed_from(list.reader(), list.uid(), OwedEntry::LATEST));
+  OwedEntry earlier;
+  for (const auto& one : {latest, listed}) {
+    if (one && one->last() == entry->last() && one->pipeline_run() == 0) earlier = *one;
+  }
+  if (!job.dependent_jobs().empty() && !entry->is_root_only() && !earlier.is_root_only()) return {};
+  const bool continues_manual_work = run.manual_work() != 0 && run.repeats().empty();
+  if (run.finishes_owed() || continues_manual_work || earlier.run() == run.group())
+    *entry->mutable_done_nodes() = earlier.done_nodes();
+  add_done_nodes(run, entry->mutable_done_nodes());
+  constexpr int kNodesPerStep = 10;  // They count towards the limit of steps.
+  entry->set_steps(static_cast<std::uint32_t>(entry->done_nodes_size() / kNodesPerStep));
+  return {};
+}
+
 Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedSource source) {
   if (run.kind() == store::OpenGroup::BACKFILL && source != OwedSource::Correction)
     DK_TRY(list_time_early(list, run.scheduled_at()));
   if (outcome_of(run) == store::RunSummary::SUCCESS) return record_plain_success(list, run);
-  if (!run.has_scheduled_at()) return {};
+  if (!run.has_scheduled_at() && run.manual_work() == 0) return {};
   DK_ASSIGN(auto entry, undone_run(list.reader(), run));
   if (source == OwedSource::Correction) {
-    DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), entry.last()));
+    DK_ASSIGN(const auto listed,
+              run.has_scheduled_at()
+                  ? find_owed_time(list.reader(), list.uid(), entry.last())
+                  : find_owed_from(list.reader(), list.uid(), OwedEntry::MANUAL, entry.last()));
     if (!listed || listed->run() != run.group()) return {};
   } else if (run.kind() == store::OpenGroup::MANUAL) {
     source = OwedSource::Manual;
+    // A repair only updates the entry, and a user who cancels the first run has given it up.
+    entry.set_is_separate(run.manual_work() == run.group() && entry.cause() != OwedEntry::CANCELED);
   } else if (run.kind() == store::OpenGroup::BACKFILL && !run.finishes_owed()) {
-    DK_ASSIGN(const bool repeats, is_full_backfill(list));
+    DK_ASSIGN(const bool repeats, is_full_backfill(list, run.group()));
     entry.set_is_separate(repeats);
     // If nothing was owed when it started, it has collected no values for the steps.
     const bool lacks_values = !run.has_step() && !list.job().state.dependent_jobs().empty();
     entry.set_is_root_only(repeats || lacks_values);
+  }
+  DK_TRY(keep_done_nodes(list, run, &entry));
+  if (entry.kind() == OwedEntry::MANUAL) {
+    constexpr std::size_t kInputBytesPerStep = 256;  // They count towards the limit of steps.
+    entry.set_steps(entry.steps() +
+                    static_cast<std::uint32_t>(entry.inputs().ByteSizeLong() / kInputBytesPerStep));
   }
   return record_undone_run(list, std::move(entry), source, 0);
 }
@@ -195,9 +241,23 @@ Result<void> close_time_of_pipeline(OwedList& list, const store::PipelineRun& ru
 }
 
 Result<void> close_manual_pipeline(OwedList& list, const store::PipelineRun& run) {
-  const std::int64_t id = index_time(Instant::from_unix_nanos(run.root().group()));
+  const std::int64_t id = manual_entry_time(run);
   DK_TRY(list.take(OwedEntry::MANUAL, id, id));
   return close_by_manual_success(list, run.root(), {});
+}
+
+// The mark has asked for the steps after it, so the leader starts them when there is room.
+Result<void> request_waiting_steps(const Pipeline& pipeline, OwedEntry* entry) {
+  for (StepId id = 0; id < pipeline.graph().size(); ++id) {
+    DK_ASSIGN(const auto step, pipeline.step(id));
+    if (!step.marked_by().empty()) entry->set_requested_by(step.marked_by());
+    if (awaits_turn(step)) entry->set_awaits_turn(true);
+  }
+  if (!entry->awaits_turn()) return {};
+  entry->set_is_separate(true);
+  entry->set_progress(OwedEntry::REQUESTED);
+  *entry->mutable_requested_at() = pipeline.run().finished_at();
+  return {};
 }
 
 Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction) {
@@ -218,9 +278,12 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   DK_ASSIGN(const bool stays_dismissed, has_only_dismissed_failures(*pipeline, entry->last()));
   if (stays_dismissed) return settle_pipeline(list, id, OwedEnd::Dismissed);
   if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {
-    DK_ASSIGN(const bool repeats, is_full_backfill(list));
+    DK_ASSIGN(const bool repeats, is_full_backfill(list, id));
     entry->set_is_separate(repeats);
   }
+  const bool keeps_waiting = listed.awaits_turn() && listed.progress() == OwedEntry::REQUESTED;
+  if (run.stop() == store::PipelineRun::AT_LIMIT && (!is_correction || keeps_waiting))
+    DK_TRY(request_waiting_steps(*pipeline, &*entry));
   // A manual run of a step has no schedule above it, whatever time it repeats.
   const OwedSource source = run.is_manual() ? OwedSource::Manual
                             : is_correction ? OwedSource::Correction
@@ -258,8 +321,9 @@ Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
   DK_TRY(settle_backfilled_failure(txn, ended));
   const bool has_values_for_steps = run.kind() == store::OpenGroup::BACKFILL && run.has_step();
+  const bool must_succeed = run.has_scheduled_at() || run.manual_work() != 0;
   if (!may_owe(ended.state) && !has_values_for_steps &&
-      (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
+      (!must_succeed || outcome_of(run) == store::RunSummary::SUCCESS))
     return {};
   if (run.has_root() || is_step(run) || run.is_reopened()) return {};
   return OwedList::edit_later(txn, ended.state.uid(), [run](OwedList& list) {
@@ -322,8 +386,8 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
   const OwedSource source = is_reported ? OwedSource::Adoption : OwedSource::Regular;
   return OwedList::edit_later(txn, uid, [=](OwedList& list) -> Result<void> {
     DK_TRY(record_undone(list, entry, source, previous));
-    return is_stale || entry.reason() == LedgerRow::FAILOVER ? clear_unreported(list)
-                                                             : Result<void>();
+    DK_ASSIGN(const bool has_evidence, may_be_reported(list.txn(), entry.reason()));
+    return is_stale || has_evidence ? clear_unreported(list) : Result<void>();
   });
 }
 

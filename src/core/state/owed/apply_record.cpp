@@ -7,6 +7,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/owed/blocking_run.h"
 #include "core/state/owed/rules.h"
+#include "core/state/owed/time_facts.h"
 #include "core/state/owed/undone.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
@@ -81,9 +82,10 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
 // undo a cancellation.
 void keep_request(const OwedEntry& earlier, OwedEntry* entry) {
   if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry) ||
-      entry->cause() == OwedEntry::CANCELED)
+      (earlier.awaits_turn() && !entry->awaits_turn()) || entry->cause() == OwedEntry::CANCELED)
     return;
   entry->set_progress(OwedEntry::REQUESTED);
+  if (!earlier.awaits_turn()) entry->clear_awaits_turn();
   entry->set_requested_by(earlier.requested_by());
   *entry->mutable_requested_at() = earlier.requested_at();
 }
@@ -169,11 +171,23 @@ Result<bool> update_listed(OwedList& list, OwedEntry* entry, OwedSource source) 
   return true;
 }
 
-Result<void> record_manual_pipeline(OwedList& list, const OwedEntry& entry, OwedSource source) {
+Result<void> record_manual_work(OwedList& list, const OwedEntry& entry, OwedSource source) {
   DK_ASSIGN(const auto earlier, list.take(OwedEntry::MANUAL, entry.last(), entry.last()));
   if (!earlier.empty())
     return list.put(updated_entry(list.job().state.name(), earlier.front(), entry, source));
   return entry.is_separate() ? list.put(entry) : Result<void>();
+}
+
+// For a time that is not listed. Returns whether other facts about it make up for the entry's run.
+Result<bool> settle_by_facts(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(const ClusterVersion version, list.txn().cluster_version());
+  if (version < kSafeDefaultsVersion || entry.first() != entry.last() ||
+      (entry.run() == 0 && entry.pipeline_run() == 0))
+    return false;
+  DK_ASSIGN(const TimeFacts facts, read_time_facts(list.reader(), list.job().state, entry));
+  if (!is_settled(facts)) return false;
+  DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
+  return true;
 }
 
 // The leader derives entries only for a job that has none, so a new one must not forestall that.
@@ -239,7 +253,7 @@ Result<void> add_unstarted_times(OwedList& list, const std::vector<OwedEntry>& e
 
 Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
                            std::int64_t previous) {
-  if (entry.kind() == OwedEntry::MANUAL) return record_manual_pipeline(list, entry, source);
+  if (entry.kind() == OwedEntry::MANUAL) return record_manual_work(list, entry, source);
   // A range can end with the time of an edit, which is not a scheduled one.
   if (is_timer(entry.schedule())) keep_only_time(entry.first(), &entry);
   if (entry.first() == entry.last() && list.job().state.has_owed()) {
@@ -252,6 +266,8 @@ Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
   if (is_never_owed || !model::parents_of(definition).empty() ||
       (source == OwedSource::Manual && (entry.pipeline_run() == 0 || !entry.is_separate())))
     return {};
+  DK_ASSIGN(const bool is_made_up_for, settle_by_facts(list, entry));
+  if (is_made_up_for) return {};
   if (source == OwedSource::Regular) DK_TRY(adopt_times_before(list, entry));
   const bool is_each = must_each_succeed(definition) || entry.is_separate() || entry.is_lost();
   if (!is_each) {

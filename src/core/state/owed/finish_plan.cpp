@@ -8,6 +8,7 @@
 #include "core/state/pipelines/turned_off.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -33,8 +34,11 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
   if (!pipeline) return FinishPlan{FinishAction::Blocked, "its pipeline run is no longer kept"};
   FinishPlan plan{FinishAction::Resume};
-  plan.request.set_include_may_have_run(needs_consent(entry));
-  const bool marks_root = entry.has_root_success() && is_unsuccessful(pipeline->phase(kRootStep));
+  const bool follows_mark = entry.awaits_turn() && entry.progress() != OwedEntry::IDLE;
+  plan.request.set_only_waiting_steps(follows_mark);
+  plan.request.set_include_may_have_run(needs_consent(entry) && !follows_mark);
+  const bool marks_root =
+      entry.has_root_success() && is_unsuccessful(pipeline->phase(kRootStep)) && !follows_mark;
   if (marks_root) {
     plan.request.set_marked_step(pipeline->run().job());
     plan.request.set_mark_reason("it succeeded in run " +
@@ -76,6 +80,8 @@ Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDef
   DK_ASSIGN(const auto pipeline,
             Pipeline::find(reader, pipeline_root(job.uid(), entry.pipeline_run())));
   if (!pipeline || pipeline->run().lacks_inputs()) return false;
+  DK_ASSIGN(const auto root, pipeline->step(kRootStep));
+  if (!root.done_nodes().empty()) return false;
   const PipelineGraph& graph = pipeline->graph();
   for (StepId id = kRootStep + 1; id < graph.size(); ++id) {
     if (pipeline->phase(id) == StepPhase::Succeeded && !graph.is_finally(id) &&
@@ -92,12 +98,18 @@ bool is_outside_period(const store::JobDefinition& job, Instant now) {
          (job.has_expires_at() && now > model::get_time(job.expires_at()));
 }
 
+bool spares_nodes(const store::JobState& job, const OwedEntry& entry) {
+  return entry.pipeline_run() == 0 && (job.dependent_jobs().empty() || entry.is_root_only());
+}
+
 Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
                                               const store::JobState& job) {
   TimesInProgress running(reader, job);
   if (job.open_groups() > 0) {
     DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(job.uid()),
                                          [&running](std::string_view, const store::OpenGroup& run) {
+                                           if (run.manual_work() != 0)
+                                             running.times_.insert(run.manual_work());
                                            if (run.has_scheduled_at())
                                              running.times_.insert(
                                                  index_time(model::get_time(run.scheduled_at())));
@@ -112,6 +124,17 @@ Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
   return running;
 }
 
+// Whether the entry's step was lost, but its node has returned and is still running it.
+Result<bool> TimesInProgress::has_returned_step(const OwedEntry& entry) const {
+  if (!entry.is_lost() || entry.pipeline_run() == 0) return false;
+  DK_ASSIGN(const auto step,
+            read_message<store::PipelineStep>(
+                *reader_, step_key(pipeline_root(uid_, entry.pipeline_run()), entry.step())));
+  DK_ASSIGN(const auto reopened, reader_->get(store::keys::group(step.uid(), entry.run())));
+  DK_ASSIGN(const auto cluster, read_cluster(*reader_));
+  return reopened && cluster_version_of(cluster) >= kSafeDefaultsVersion;
+}
+
 Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
   if (entry.kind() == OwedEntry::UNLISTED || entry.kind() == OwedEntry::MERGED) return false;
   if (times_.contains(time_to_finish(entry))) return true;
@@ -124,8 +147,10 @@ Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
     DK_ASSIGN(const auto run, find_pipeline_at(*reader_, uid_, time));
     if (run && is_running(*run)) return true;
   }
-  // A lost run that turns out not to have started is queued again.
   if (entry.run() == 0) return false;
+  DK_ASSIGN(const bool has_returned, has_returned_step(entry));
+  if (has_returned) return true;
+  // A lost run that turns out not to have started is queued again.
   DK_ASSIGN(const auto row,
             read_message<store::LedgerRow>(*reader_, store::keys::ledger(uid_, time)));
   return row.group() == 0 && row.reason() == store::LedgerRow::QUEUED;

@@ -75,7 +75,7 @@ bool is_uncertain(const OwedEntry& entry) {
 }
 
 bool needs_consent(const OwedEntry& entry) {
-  return is_uncertain(entry) || entry.is_partial();
+  return is_uncertain(entry) || (entry.is_partial() && entry.done_nodes().empty());
 }
 
 std::string_view cause_name(const OwedEntry& entry) {
@@ -86,6 +86,10 @@ std::string_view cause_name(const OwedEntry& entry) {
 
 std::int64_t time_to_finish(const OwedEntry& entry) {
   return entry.kind() == OwedEntry::LATEST ? entry.last() : entry.first();
+}
+
+std::uint64_t count_times_to_finish(const OwedEntry& entry) {
+  return entry.kind() == OwedEntry::LATEST ? 1 : entry.count();
 }
 
 std::optional<OwedEntry> times_within(const OwedEntry& entry, std::int64_t from, std::int64_t to) {

@@ -8,6 +8,7 @@
 
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/run_order.h"
+#include "core/state/pipelines/steps/parts.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
@@ -70,6 +71,7 @@ Result<std::optional<Pipeline>> create_for_report(Txn& txn, const ReportedStep& 
   if (is_root && (time.is_zero() || !row.repeats().empty()))
     root.set_kind(store::OpenGroup::MANUAL);
   if (row.is_backfill()) root.set_kind(store::OpenGroup::BACKFILL);
+  if (is_root) root.set_manual_work(row.manual_work());
   if (is_root && row.has_inputs()) *root.mutable_inputs() = row.inputs();
   if (is_root) *root.mutable_step()->mutable_received() = row.step().received();
   DK_ASSIGN(auto pipeline, create_reported_pipeline(txn, job->definition, root));
@@ -82,6 +84,16 @@ Result<std::optional<Pipeline>> create_for_report(Txn& txn, const ReportedStep& 
   return std::optional(std::move(pipeline));
 }
 
+// Whether the run is the root of a backfill that began after the time's pipeline run had ended.
+Result<bool> repeats_time_of(Txn& txn, const store::PipelineRun& earlier,
+                             const ReportedStep& reported, const store::Execution& row) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  return version >= kSafeDefaultsVersion && row.is_backfill() &&
+         reported.uid == reported.root.uid() && reported.group == reported.root.group() &&
+         !is_running(earlier) &&
+         model::get_time(earlier.finished_at()) < Instant::from_unix_nanos(reported.group);
+}
+
 // If both sides have run the time, the run that stands for it here gets the result.
 Result<std::optional<Pipeline>> find_for_report(Txn& txn, const ReportedStep& reported,
                                                 const store::Execution& row) {
@@ -90,7 +102,9 @@ Result<std::optional<Pipeline>> find_for_report(Txn& txn, const ReportedStep& re
   const Instant time = own ? model::get_time(own->run().scheduled_at()) : scheduled_time_of(row);
   if (!time.is_zero()) {
     DK_ASSIGN(const auto other, find_pipeline_at(txn.batch(), reported.root.uid(), time));
-    if (other) return Pipeline::find(txn.batch(), other->root());
+    DK_ASSIGN(const bool is_repeat,
+              other && !own ? repeats_time_of(txn, *other, reported, row) : false);
+    if (other && !is_repeat) return Pipeline::find(txn.batch(), other->root());
   }
   return own ? own : create_for_report(txn, reported, row, time);
 }
@@ -122,6 +136,8 @@ class ReportedSteps {
     if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() || is_too_early ||
         (has_succeeded && !is_counted && !graph_.is_repeating(id)) || (!is_success && is_outdated))
       return false;
+    // The part has its result already.
+    if (pipeline_.has_parts(id) && find_part_of_run(reported.group, &step) != nullptr) return true;
     DK_TRY(use_trigger(reported, &step));
     if (!is_counted) {
       if (!graph_.is_repeating(id)) step.clear_failed_runs();
@@ -224,6 +240,10 @@ class ReportedSteps {
     if (phase == StepPhase::Requested || phase == StepPhase::Started || phase == StepPhase::LeftOut)
       return {};
     DK_ASSIGN(auto step, pipeline_.step(id));
+    if (graph_.is_finally(id) && phase == StepPhase::Succeeded && step.marked_by().empty()) {
+      DK_ASSIGN(const bool is_outdated, has_later_run_above(pipeline_, id, step.group()));
+      if (is_outdated) return forget_cleanup(id, step);
+    }
     DK_ASSIGN(const auto verdict, pipeline_.judge(id));
     DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
     const std::uint32_t runs = step.succeeded_runs() + step.failed_runs() + step.open_runs();
@@ -250,6 +270,14 @@ class ReportedSteps {
               has_recalled_trigger(txn_.batch(), graph_[id].uid(), pipeline_.run().root()));
     return is_recalled && verdict.phase == StepPhase::Blocked ? skip_due_step(id, step)
                                                               : put_verdict(id, verdict);
+  }
+
+  Result<void> forget_cleanup(StepId id, const store::PipelineStep& outdated) {
+    store::PipelineStep step;
+    step.set_job(outdated.job());
+    step.set_uid(outdated.uid());
+    mark_unreported(&step);
+    return pipeline_.put(id, std::move(step));
   }
 
   // A trigger that this cluster has already made stays, and so does its reason for a skip.

@@ -5,6 +5,8 @@
 #include "core/state/backfill/lost_times.h"
 #include "core/state/history/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/steps/done_nodes.h"
+#include "core/state/pipelines/steps/missing_values.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
@@ -84,7 +86,7 @@ Result<bool> is_premature(Txn& txn, const Trigger& trigger) {
     return false;
   const Pipeline& pipeline = *trigger.pipeline;
   const StepId id = trigger.step;
-  DK_ASSIGN(const auto verdict, pipeline.judge(id));
+  DK_ASSIGN(const auto verdict, judge_start(pipeline, id));
   if (verdict.phase == StepPhase::Triggered || pipeline.graph().is_repeating(id) ||
       pipeline.phase(id) != StepPhase::Triggered)
     return false;
@@ -180,6 +182,10 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   DK_ASSIGN(const bool is_too_early, is_premature(txn, *trigger));
   if (is_too_early) return leave_to_graph(txn, &*trigger, &*job);
   NewRun run = triggered_run(command, *trigger);
+  if (trigger->pipeline) {
+    DK_ASSIGN(const auto step, trigger->pipeline->step(trigger->step));
+    leave_out_done_nodes(*job, step.done_nodes(), &run);
+  }
   DK_TRY_RULE(decide_start(txn, definition, &state, &run));
   if (request.kind == RunKind::Queued)
     DK_TRY(review_restart(txn, definition, state, request, &run.verdict));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/pipelines/steps/parts.h"
 
 namespace dkron::state {
 
@@ -23,15 +24,17 @@ struct ResumePlan {
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
   // Those of them that were not needed until now, and the reasons with which they are recorded.
   std::map<StepId, store::LedgerRow::Reason> skipped{};
-  // Steps with `parents_needed: any`, or below one. The first start once for several runs, which
+  // Repeating steps of a run that has no parts. The first start once for several runs, which
   // had different values. The others have succeeded, and do not follow the parents that start
   // again.
   std::vector<std::string> merged{};
   std::vector<std::string> passed_over{};
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
-  bool is_at_limit = false;    // Only max_active_runs is the reason for that.
+  bool is_at_limit = false;    // Only max_active_runs is in the way.
   bool needs_consent = false;  // The refusal goes away with include_may_have_run.
+  // A mark is recorded at max_active_runs too. The steps after it are then owed, and requested.
+  bool awaits_turn = false;
 };
 
 // A mark can be carried out even if it starts no job. Below cluster version 10, only
@@ -55,6 +58,7 @@ struct ResumeChoice {
   ResumeRequest request{};
   std::function<Result<StepObstacle>(StepId)> find_obstacle{};
   std::optional<StepId> named{};  // It starts even if it may have run.
+  PartId part = 0;                // Of that step. Its other parts stay as they are.
   bool has_started = false;       // That step is already running, so no limit applies.
   // By step: which of those below `from_step` run again whatever their outcome. If it is empty, all
   // do, except that one which may have run needs include_may_have_run.
@@ -64,11 +68,9 @@ struct ResumeChoice {
 Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
                                 Pipeline* pipeline);
 // The same for a run of one step, such as a replay.
-Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline);
+Result<ResumePlan> reopen_one_step(StepId id, PartId part, bool has_started, Pipeline* pipeline);
 // The same for the replay of a step that has succeeded.
-Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipeline* pipeline);
-
-// Has the step wait again, for those of its parents that are not done.
-Result<void> wait_again(StepId id, Pipeline* pipeline);
+Result<ResumePlan> reopen_from_step(StepId id, PartId part, std::vector<bool> repeated,
+                                    Pipeline* pipeline);
 
 }  // namespace dkron::state

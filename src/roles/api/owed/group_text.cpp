@@ -89,7 +89,9 @@ Result<std::string> advise_on_needed_time(const OwedView& view, const store::Nee
 
 // "It needs ...". Empty if its needs are met, or will be without anybody's help.
 Result<std::string> describe_unmet_need(const OwedView& view, const OwedGroup& group, Instant now) {
-  if (group.job_count > 1 || group.example.pipeline_run() != 0) return "";
+  if (group.job_count > 1 || group.example.pipeline_run() != 0 ||
+      group.example.kind() == OwedEntry::MANUAL)
+    return "";
   DK_ASSIGN(const auto job, state::read_message<store::JobDefinition>(
                                 view.reader(), store::keys::definition(group.jobs.front())));
   if (job.needs().empty()) return "";
@@ -107,15 +109,14 @@ Result<std::string> describe_unmet_need(const OwedView& view, const OwedGroup& g
 OwedNextStep advise_finish(const OwedGroup& group) {
   const OwedEntry& entry = group.example;
   const CommandWords finish = owed_command("finish", group);
-  if (entry.is_partial() && !state::is_uncertain(entry))
+  if (state::needs_consent(entry) && !state::is_uncertain(entry))
     return advise_command("Fix the cause. To repeat it on all of its nodes, run ", finish);
   if (state::needs_consent(entry)) {
-    constexpr std::uint64_t kFewTimes = 10;  // A mark takes one time.
+    constexpr std::uint64_t kFewTimes = 10;
     return advise_command(
         fmt::format("Check whether the work was done. If so, {}; if not, run ",
                     group.times <= kFewTimes ? "mark it as done"
-                                             : "mark the times that other work waits for, and "
-                                               "dismiss the rest all at once"),
+                                             : "mark each job's times at once, with --all-steps"),
         finish);
   }
   if (entry.reason() == store::LedgerRow::DRAINED)
@@ -193,6 +194,11 @@ std::string caveat_of(const OwedGroup& group) {
 std::string group_title(const OwedGroup& group) {
   if (group.job_count > 1) return fmt::format("{} times of {} jobs", group.times, group.job_count);
   const std::string last = format_rfc3339(Instant::from_unix_nanos(group.last).floor_seconds());
+  if (group.example.kind() == OwedEntry::MANUAL)
+    return fmt::format(
+        "{}, {} {}", group.jobs.front(),
+        group.times == 1 ? "manual run of" : std::to_string(group.times) + " manual runs until",
+        last);
   if (group.times == 1) return group.jobs.front() + ", " + last;
   return fmt::format("{}, {} times until {}", group.jobs.front(), group.times, last);
 }
