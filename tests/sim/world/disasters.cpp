@@ -59,6 +59,7 @@ class QuorumLoss : public std::enable_shared_from_this<QuorumLoss> {
   void strike() {
     is_only_cut_off_ = kind_ == Fault::Kind::Takeover && happens(random_, 300);
     if (!is_only_cut_off_) stop_old_side();
+    if (!is_only_cut_off_ && happens(random_, 500)) stated_stop_ = stage_.now();
     then(any(seconds(2), seconds(25)), [this] { recover(); });
   }
 
@@ -74,15 +75,16 @@ class QuorumLoss : public std::enable_shared_from_this<QuorumLoss> {
   void recover() {
     stage_.lose(survivor(), Stage::Loss::Program);
     const bool asks_for_pause = kind_ == Fault::Kind::Recovery && happens(random_, 500);
-    const Recovered recovered = recover_server(
-        stage_, survivor(), asks_for_pause ? std::optional(true) : std::nullopt, random_);
+    const Recovered recovered =
+        recover_server(stage_, survivor(), asks_for_pause ? std::optional(true) : std::nullopt,
+                       stated_stop_, random_);
     stage_.bring_back(survivor());
     History& history = world_.history;
     fault_ = history.faults.size();
     history.faults.push_back(
         {kind_, survivor(),
          std::min(stale_since_, world_.console.first_write_after(recovered.kept_index)),
-         stage_.now()});
+         stage_.now(), stated_stop_});
     // While both sites run, the manual promises nothing about what users start.
     world_.console.is_closed = is_only_cut_off_;
     then(is_only_cut_off_ ? any(seconds(2), seconds(30)) : Duration(0), [this, recovered] {
@@ -149,6 +151,7 @@ class QuorumLoss : public std::enable_shared_from_this<QuorumLoss> {
   const Stage::Machines surviving_;  // The server comes first.
   const Stage::Machines lost_;
   Instant stale_since_;
+  Instant stated_stop_;
   Task reconnect_ = [] {};
   bool is_only_cut_off_ = false;
   std::size_t fault_ = 0;

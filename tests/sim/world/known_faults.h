@@ -35,7 +35,6 @@ inline constexpr auto kFormerFaults = std::to_array<FormerFault>({
     {"restarts-retry", "concurrency,failures,pool,retries,slow-runs,takeover", 25},
     {"restarts-time", "failures,operator,recovery,retries,slow-runs", 15},
     {"forgets-backfill", "backfills,failures,receiver,recovery", 15},
-    {"leaves-incident-open", "backfills,failures,receiver,recovery", 15},
 });
 
 }  // namespace dkron::sim::world

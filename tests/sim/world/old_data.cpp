@@ -31,7 +31,7 @@ std::unique_ptr<state::Machine> replay_log(const SimDisk& disk, store::Store& ro
 }  // namespace
 
 Recovered recover_server(Stage& stage, const std::string& server, std::optional<bool> is_paused,
-                         Random& random) {
+                         Instant stopped_at, Random& random) {
   Stage::Seat& seat = stage.seat(server);
   const auto rows = open_store(*seat.store);
   const auto machine = replay_log(seat.disk, *rows);
@@ -39,6 +39,7 @@ Recovered recover_server(Stage& stage, const std::string& server, std::optional<
   order.node_name = server;
   order.by = "operator";
   order.is_paused = is_paused;
+  order.stopped_at = stopped_at;
   order.peers = {{raft::server_id(server), server, SimRaft::address_of(server), true}};
   recover::Report report;
   report.old_identity = seat.disk.identity.value().identity;

@@ -16,9 +16,9 @@ struct Recovered {
   std::uint64_t kept_index = 0;
   bool is_paused = false;
 };
-// Makes it the only voter of a new log, as recover::prepare() does.
+// Makes it the only voter of a new log, as recover::prepare() does. `stopped_at` may be zero.
 Recovered recover_server(Stage& stage, const std::string& server, std::optional<bool> is_paused,
-                         Random& random);
+                         Instant stopped_at, Random& random);
 
 class FencedServer {
  public:

@@ -141,6 +141,7 @@ struct Fault {
   std::string machine{};
   Instant from{};
   Instant until = kNever;
+  Instant stated_stop{};     // `dkron recover --stopped-at`, if the operator gave it.
   bool is_reported = false;  // All servers that had the lost changes have returned and reported.
 
   bool loses_history() const { return kind >= Kind::Recovery; }

@@ -21,8 +21,11 @@ const char* word_for(Enum value, const std::array<const char*, Size>& words) {
 std::string describe_fault(const Fault& fault) {
   constexpr std::array kKinds{"stopped",       "power cut",     "cut off",     "slow",
                               "RECOVERY from", "TAKEOVER from", "RESTORE from"};
-  return fmt::format("fault: {} {} until {}{}", word_for(fault.kind, kKinds), fault.machine,
-                     clock_text(fault.until), fault.is_reported ? ", reported" : "");
+  return fmt::format(
+      "fault: {} {} until {}{}{}", word_for(fault.kind, kKinds), fault.machine,
+      clock_text(fault.until),
+      fault.stated_stop.is_zero() ? "" : ", stopped at " + clock_text(fault.stated_stop),
+      fault.is_reported ? ", reported" : "");
 }
 
 void add_list_changes(const History& history, Lines* lines) {

@@ -94,6 +94,19 @@ bool have_all_nodes_reported(const History& history, const std::string& root) {
          std::ranges::none_of(history.family_of(root), may_run_on_server);
 }
 
+// Any later fault can cause a doubt of its own.
+bool follows_stated_stop(const History& history, const Work& work) {
+  const auto loss = std::ranges::find_if(history.faults, &Fault::loses_history);
+  if (loss == history.faults.end() || loss->stated_stop.is_zero()) return false;
+  const auto is_later = [&loss](const Fault& fault) {
+    return &fault != &*loss && fault.until > loss->until && fault.from > loss->stated_stop &&
+           fault.machine != loss->machine;
+  };
+  return loss->kind == Fault::Kind::Recovery && work.time > loss->stated_stop &&
+         std::ranges::count_if(history.faults, &Fault::loses_history) == 1 &&
+         std::ranges::none_of(history.faults, is_later);
+}
+
 }  // namespace
 
 std::vector<std::string_view> known_reasons() {
@@ -120,10 +133,10 @@ void check_doubt(const History& history, Verdict* verdict) {
   const auto view = std::ranges::find(history.views, View::Moment::Rest, &View::moment);
   if (view == history.views.end()) return;
   for (const Owed& entry : view->owed) {
-    if (entry.code != "may_have_run" || entry.is_latest ||
-        !have_all_nodes_reported(history, entry.root))
-      continue;
+    if (entry.code != "may_have_run" || entry.is_latest) continue;
     for (const Work& work : history.works_of(entry.root)) {
+      if (!have_all_nodes_reported(history, entry.root) && !follows_stated_stop(history, work))
+        continue;
       const auto processes = history.processes_of(work);
       if (history.is_listed_in(entry, work) &&
           (processes.empty() || processes.front()->started > view->at))
