@@ -64,6 +64,8 @@ class AfterRecovery : public ReportedPipelines {
   void fail_with_retry(Duration delay) {
     job_.set_retries(1);
     job_.mutable_retry_pauses()->set_delay_ns(delay.count());
+    job_.mutable_retry_pauses()->set_max_delay_ns(delay.count());
+    job_.mutable_retry_pauses()->set_factor_percent(100);
     bench_.set_job(job_);
     launch(10);
     end(End::Failure);
@@ -175,6 +177,18 @@ TEST_F(AfterRecovery, a_retry_that_came_due_later_starts) {
   recover();
   retry();
   EXPECT_TRUE(is_running_job("a"));
+}
+
+TEST_F(AfterRecovery, a_journal_brings_back_no_run_that_an_earlier_restore_has_undone) {
+  store::RestoreState restore;
+  model::set_time(restore.mutable_decided_until(), at(kStart + 5));
+  bench_.store.batch().put(store::keys::kRestore, restore.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  launch(10);
+  recover();
+  const auto pages = plan_journal_report(reader(), "n1", {success_at(3), success_at(12)}, later_);
+  ASSERT_EQ(pages.value().at(0).runs_size(), 1);
+  EXPECT_EQ(pages->at(0).runs(0).group(), group_at(12));
 }
 
 TEST_F(AfterRecovery, a_run_that_waited_for_a_slot_does_not_start) {
