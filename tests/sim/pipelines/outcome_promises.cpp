@@ -114,6 +114,10 @@ class ViewsPromise final : public PipelinePromise {
     if (!job || reason == LedgerRow::DELETED || reason == LedgerRow::RESTORED ||
         step.row.group() != 0)
       return;
+    // Neither is an outcome yet: the step may have run, or it waits for its turn after a mark.
+    if (reason == LedgerRow::FAILOVER ||
+        (reason == LedgerRow::ACTIVE_RUNS && t.after.run.stop() == store::PipelineRun::AT_LIMIT))
+      return;
     const bool is_listed = std::ranges::any_of(t.indexed, [&](const RunSummary& run) {
       const bool is_missed = run.outcome() == RunSummary::MISSED && run.reason() == reason;
       return run.job() == name && (step.repeats || step.is(run.outcome()) || is_missed);

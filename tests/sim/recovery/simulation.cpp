@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <tuple>
 
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/invariants.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/typed_rows.h"
@@ -191,6 +193,14 @@ class LoadedRecoveries {
     if (!is_new) fail_simulation(name + " repeats " + first->second);
   }
 
+  bool is_child_in_doubt(std::int64_t parent_run) const {
+    const auto steps =
+        must(state::list_steps(store_->reader(), state::pipeline_root(kParentUid, parent_run)));
+    return std::ranges::any_of(steps, [](const store::PipelineStep& step) {
+      return step.uid() == kChildUid && step.reason() == store::LedgerRow::FAILOVER;
+    });
+  }
+
   void check_end() {
     const store::Reader& reader = store_->reader();
     const auto work = must(state::list_open_work(reader));
@@ -215,7 +225,7 @@ class LoadedRecoveries {
              reader, store::keys::executions_of(kParentUid))))
       has_failed[run.group()] |= !run.success() && !run.has_retry();
     for (const auto& [group, failed] : has_failed) {
-      if (!failed && !followed_.contains(group))
+      if (!failed && !followed_.contains(group) && !is_child_in_doubt(group))
         fail_simulation(fmt::format("run {} succeeded, but its child has no outcome", group));
     }
   }

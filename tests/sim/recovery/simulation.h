@@ -8,7 +8,7 @@
 //   - a process starts during the pause of a recovery, unless it was launched before;
 //   - a fence is not higher than all earlier ones of its job;
 //   - an agent has been back for 15 s and runs something that the state does not list;
-//   - a parent succeeded, and its child has neither run nor a ledger row that says why;
+//   - a parent succeeded, and its child has not run, is not in doubt, and has no ledger row;
 //   - the state breaks an invariant, or work is left at the end.
 #pragma once
 
