@@ -12,7 +12,14 @@ struct KnownFault {
   std::string_view name;
   std::string_view cause;
 };
-inline constexpr std::array<KnownFault, 0> kKnownFaults{};
+inline constexpr auto kKnownFaults = std::to_array<KnownFault>({
+    {"forgets-part", "an `any` step loses a part in a recovery, or while it is queued"},
+    {"forgets-trigger", "a manual run that old servers report as unfinished is not owed"},
+    {"doubts-needlessly", "work that was owed before a recovery stays in doubt"},
+    {"refuses-mark", "a canceled backfill of a finished time cannot be marked"},
+    {"list-stays", "the same"},
+    {"leaves-incident-open", "after a restore as a new cluster, incidents have other keys"},
+});
 
 // The rules of cluster version 11 have these, which shows that the world can find them.
 struct FormerFault {

@@ -1,6 +1,7 @@
 // Property 3: no success repeats, unless a user has named it or an exception applies.
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "world/properties/properties.h"
 
@@ -51,10 +52,20 @@ class RepeatCheck {
   // A mark is for a whole step. If only some parts are done, and the cluster cannot know which, a
   // user has no choice but to consent to all.
   bool has_consent_for_all_parts() const {
-    return job_.has_parts() && std::ranges::any_of(repairs_, [this](const Request* request) {
-             return request->intent == Request::Intent::Consent &&
-                    !history_.is_done(later_.work, job_, request->sent);
-           });
+    const auto processes = history_.processes_of(later_.work, job_.name);
+    const auto covers_later = [&](const Request* request) {
+      const auto follows_it = [&](const Process* process) {
+        return request->sent <= process->started && process->started <= later_.started &&
+               job_.part_on(process->node) == job_.part_on(later_.node) &&
+               (process->has_succeeded() || process == &later_);
+      };
+      return request->intent == Request::Intent::Consent && request->sent <= later_.started &&
+             !history_.is_done(later_.work, job_, request->sent) &&
+             std::cmp_less_equal(std::ranges::count_if(processes, follows_it),
+                                 job_.runs_per_node());
+    };
+    return job_.has_parts() &&
+           std::ranges::any_of(history_.requests_about(later_.work), covers_later);
   }
 
   const History& history_;
