@@ -16,6 +16,7 @@ inline constexpr auto kKnownFaults = std::to_array<KnownFault>({
     {"forgets-part", "an `any` step loses a part in a recovery, or while it is queued"},
     {"forgets-trigger", "a manual run that old servers report as unfinished is not owed"},
     {"doubts-needlessly", "work that was owed before a recovery stays in doubt"},
+    {"denies-run", "the ledger shows a time that is owed as \"may have run\" as plainly missed"},
     {"refuses-mark", "a canceled backfill of a finished time cannot be marked"},
     {"list-stays", "the same"},
     {"leaves-incident-open", "after a restore as a new cluster, incidents have other keys"},
