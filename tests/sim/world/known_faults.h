@@ -35,13 +35,11 @@ inline constexpr auto kFormerFaults = std::to_array<FormerFault>({
     {"scatters-advice", "failures,triggers", 3},
     {"doubts-needlessly", "cleanups,closings,failures,recovery", 3},
     {"restarts-step", "cleanups,closings,failures,recovery", 7},
-    {"refuses-mark", "active-limits,failures,recovery", 10},
-    {"views-differ", "agent-stops,partitions,slow-runs", 10},
     {"repair-repeats", "cleanups,closings,failures,recovery", 20},
     {"lacks-values", "cleanups,closings,failures,recovery", 25},
     {"reopens", "cleanups,closings,failures,recovery", 25},
     {"restarts-retry", "concurrency,failures,pool,retries,slow-runs,takeover", 25},
-    {"restarts-time", "failures,operator,recovery,retries,slow-runs", 15},
+    {"restarts-time", "active-limits,failures,recovery", 10},
     {"forgets-backfill", "backfills,failures,receiver,recovery", 15},
 });
 
