@@ -14,6 +14,7 @@ struct KnownFault {
 };
 inline constexpr auto kKnownFaults = std::to_array<KnownFault>({
     {"forgets-part", "an `any` step loses a part in a recovery, or while it is queued"},
+    {"forgets-cleanup", "after a restore and a recovery, an undone `finally` run counts again"},
     {"forgets-trigger", "a manual run that old servers report as unfinished is not owed"},
     {"doubts-needlessly", "work that was owed before a recovery stays in doubt"},
     {"denies-run", "the ledger shows a time that is owed as \"may have run\" as plainly missed"},
