@@ -14,8 +14,10 @@ struct KnownFault {
 };
 inline constexpr auto kKnownFaults = std::to_array<KnownFault>({
     {"forgets-part", "an `any` step loses a part in a recovery, or while it is queued"},
+    {"forgets-cleanup", "after a restore and a recovery, an undone `finally` run counts again"},
     {"forgets-trigger", "a manual run that old servers report as unfinished is not owed"},
     {"doubts-needlessly", "work that was owed before a recovery stays in doubt"},
+    {"denies-run", "the ledger shows a time that is owed as \"may have run\" as plainly missed"},
     {"refuses-mark", "a canceled backfill of a finished time cannot be marked"},
     {"list-stays", "the same"},
     {"leaves-incident-open", "after a restore as a new cluster, incidents have other keys"},
@@ -34,13 +36,11 @@ inline constexpr auto kFormerFaults = std::to_array<FormerFault>({
     {"scatters-advice", "failures,triggers", 3},
     {"doubts-needlessly", "cleanups,closings,failures,recovery", 3},
     {"restarts-step", "cleanups,closings,failures,recovery", 7},
-    {"refuses-mark", "active-limits,failures,recovery", 10},
-    {"views-differ", "agent-stops,partitions,slow-runs", 10},
     {"repair-repeats", "cleanups,closings,failures,recovery", 20},
     {"lacks-values", "cleanups,closings,failures,recovery", 25},
     {"reopens", "cleanups,closings,failures,recovery", 25},
     {"restarts-retry", "concurrency,failures,pool,retries,slow-runs,takeover", 25},
-    {"restarts-time", "failures,operator,recovery,retries,slow-runs", 15},
+    {"restarts-time", "active-limits,failures,recovery", 10},
     {"forgets-backfill", "backfills,failures,receiver,recovery", 15},
 });
 
