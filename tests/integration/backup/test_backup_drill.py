@@ -77,6 +77,7 @@ class Managed(ClusterTest):
         cluster.create(3600)
         config, kit, file = s.config_dir / "dkron.yml", s.config_dir / "recovery-kit", s.directory / "saved"
         self.assertIn("drill-interval: 168h", config.read_text())
+        s.cli("job", "disable", "probe")  # It has no node, which would make the status degraded.
         s.cli("recovery-kit", "confirm")
         eventually(lambda: "restore proven " in s.cli("status").replace("no restore", ""), "the leader drills")
         self.assertIn("decrypted 1 secret", succeed(run_dkron("drill", "--config", config)))
