@@ -146,7 +146,7 @@ test('each is the default of a job that uses its time, and is dropped for a step
   await press(page, 'Create job');
   await page.getByText('each scheduled time', { exact: true }).waitFor();
   await page.getByRole('link', { name: 'Edit', exact: true }).click();
-  await openGroups(page, 'Dependencies');
+  await openGroups(page, 'Dependencies', 'Missed runs and clock changes');
   expect(await page.getByLabel('Must succeed').textContent()).toContain('Default: each');
   await page.getByLabel('Must succeed').selectOption('each');
   await page.getByLabel('Parent job', { exact: true }).fill('prepare');
