@@ -141,7 +141,8 @@ void add_results(const World& world, std::vector<Action>* actions) {
     const auto add = [&](const std::string& verb, std::function<void(World&)> perform) {
       const std::string name = verb + " " + attempt.part;
       const int earlier = counts[name]++;
-      actions->push_back({name + std::string(static_cast<std::size_t>(earlier), '+'), perform});
+      actions->push_back(
+          {name + std::string(static_cast<std::size_t>(earlier), '+'), std::move(perform)});
     };
     const auto end = [index](Reality reality, bool is_lost) {
       return [=](World& later) {

@@ -54,9 +54,14 @@ class Cluster {
 
   // Both set the command's time. submit() is for a request of a user, which the leader prepares.
   template <class Command>
-  raft::Outcome apply(state::Kind kind, Command command) {
-    if constexpr (requires { command.mutable_now(); }) model::set_time(command.mutable_now(), now_);
-    return apply(state::make_command(kind, command));
+  raft::Outcome apply(state::Kind kind, const Command& command) {
+    if constexpr (requires { command.has_now(); }) {
+      Command timed = command;
+      model::set_time(timed.mutable_now(), now_);
+      return apply(state::make_command(kind, timed));
+    } else {
+      return apply(state::make_command(kind, command));
+    }
   }
   raft::Outcome submit(state::Kind kind, const google::protobuf::MessageLite& request);
   // Applies a command that starts a run of the job on all of its nodes.
@@ -65,7 +70,7 @@ class Cluster {
     command.set_group(now_.unix_nanos());
     for (const std::string& node : scenario_->nodes_of(name))
       state::add_targets(&command, {{node, kJournal}});
-    return apply(kind, std::move(command)).code == ErrorCode::Ok;
+    return apply(kind, command).code == ErrorCode::Ok;
   }
   // Proposes one thing that the state asks for. Returns false if nothing was accepted.
   bool lead();

@@ -1,5 +1,7 @@
 #include "world/console.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -50,7 +52,8 @@ std::optional<net::Response> Console::call(const std::string& method, const std:
   SimTime& time = stage_.time();
   for (const Duration end = time.now() + kTimeout; seat.server && seat.server->life() == life;) {
     if (auto response = api.poll()) return response;
-    if (time.now() > end) fail_simulation("a request gets no response: " + method + " " + target);
+    if (time.now() > end)
+      fail_simulation(fmt::format("a request gets no response: {} {}", method, target));
     time.run_until(time.now() + milliseconds(2));
   }
   return std::nullopt;

@@ -111,6 +111,7 @@ bool follows_stated_stop(const History& history, const Work& work) {
 
 std::vector<std::string_view> known_reasons() {
   std::vector<std::string_view> names;
+  names.reserve(std::size(kReasonRules));
   for (const ReasonRule& rule : kReasonRules) names.push_back(rule.reason);
   return names;
 }
