@@ -108,7 +108,7 @@ raft::Outcome mark_step(World& world, const state::OwedEntry& entry, const std::
   request.set_mark_reason("done by hand");
   request.set_doubts_blocked_steps(entry.is_stale() && has_children);
   *request.mutable_marked_values() = values_of(job, "marked");
-  // A user who goes on below a known failure supplies what is missing.
+  // A user who continues below a known failure supplies what is missing.
   for (const char above : world.scenario().jobs_above(job)) {
     if (!state::is_uncertain(entry))
       (*request.mutable_marked_values())[std::string(1, above)] = "marked";

@@ -45,7 +45,7 @@ void report_from_servers(World& world) {
     if (!world.lost->attempts[index].known_since.is_zero())
       world.attempts[index].known_since = world.cluster.now();
   }
-  // The cluster now knows what users had asked of the old servers, unless they have decided anew.
+  // The cluster now knows what users had asked of the old servers, unless they have decided again.
   if (world.is_dismissed) return;
   for (const auto& [part, since] : world.lost->wishes.required_since) {
     std::int64_t& required = world.wishes.required_since[part];

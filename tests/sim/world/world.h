@@ -41,7 +41,7 @@ class World {
   explicit World(Setup chosen);
   // Afterwards, the history can be judged.
   void run();
-  // Whether all servers are there and have the state, and no disaster is under way.
+  // Whether all servers are running and have the state, and no disaster is in progress.
   bool may_lose_servers() const;
 
   const Setup setup;

@@ -101,7 +101,7 @@ class Pipeline {
   Result<std::uint32_t> count_triggers(StepId id) const;
 
   // Also sets the phase, and the run's count of open runs. If the row counts runs that are not
-  // among its parts, as it does after a recovery, the pipeline run goes on without parts.
+  // among its parts, as it does after a recovery, the pipeline run continues without parts.
   Result<void> put(StepId id, store::PipelineStep step);
   // Gives the step the outcome Blocked or NotNeeded.
   Result<void> put(StepId id, const Verdict& verdict);

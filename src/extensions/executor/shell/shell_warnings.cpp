@@ -156,7 +156,7 @@ std::vector<Dropped> find_dropped_in_shell(const Config& config, const ShellOpti
     const auto split = split_shell_words(command, options.words_of_4_0);
     if (split && !split->lossy_operator.empty())
       dropped.push_back({"command", describe_cut(split->lossy_operator), split->drops_command});
-    // Such lines may be meant as arguments, so a stored job goes on running.
+    // Such lines may be meant as arguments, so a stored job keeps running.
     if (split && split->literal_syntax.contains('\n')) {
       dropped.push_back({"command",
                          "the command's later lines do not run, but become arguments of the first; "
