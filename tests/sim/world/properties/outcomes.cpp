@@ -32,10 +32,7 @@ void check_time(const History& history, const View& view, const Work& work, Verd
   const auto requests = history.requests_about(work);
   const bool ran_by_schedule =
       !processes.empty() && (requests.empty() || processes[0]->started < requests[0]->sent);
-  // The ledger drops its doubt when a user has decided about the time.
-  const bool is_decided = !requests.empty() && requests[0]->sent <= view.at;
-  if (ran_by_schedule && (row.outcome == "missed" || row.outcome == "skipped") &&
-      !row.may_have_run && !is_decided)
+  if (ran_by_schedule && (row.outcome == "missed" || row.outcome == "skipped") && !row.may_have_run)
     verdict->add("denies-run", example);
 }
 
